@@ -30,8 +30,9 @@ description: |
   - If the master has lost its lease, koi kills the job within `timing.demoteGrace`.
 
   An interrupted job does not run again until its next scheduled time. When koi stops a job, it also kills the login
-  sessions that the job has opened with `su`, `runuser -l` or `sudo -i`. It cannot find a process that `su -` has left
-  in the background, or a container that runs outside the job's unit.
+  sessions that the job has opened with `su`, `runuser -l` or `sudo -i`. To recognise them, it sets
+  `TimerSlackNSec=` in a drop-in for the job. koi cannot stop work that the job has asked another program to do, such
+  as a Docker container.
 
   In maintenance mode, a helper unit on the master, `koi-keeper-SERVICE`, stores each run in the cluster, and starts a
   waiting timer when its run is due.

@@ -75,8 +75,8 @@ description: |
 
   If one of the unit's scripts starts a worker with `su` or `runuser -l`, systemd moves that worker out of the unit
   and into a login session. koi notes these sessions at each status, and kills them when it stops the unit, even after
-  a crash. However, it cannot trace a worker that `su -` has left in the background, and systemd itself never stops
-  such a session. The `unit-under-control` check therefore warns about them. Use `runuser -u` instead.
+  a crash. To recognise them, it sets the unit's `TimerSlackNSec=`. systemd itself never stops such a session, so the
+  `unit-under-control` check warns about them. Use `runuser -u` instead.
 
   If the unit runs a container, the container's processes must stay inside the unit, as they do with podman's Quadlet.
   Otherwise, the `container-under-control` check warns. The `image-present` check fails on a standby that does not

@@ -75,7 +75,7 @@ async function workers(): Promise<readonly string[]> {
 /** Promotes a service whose program makes these calls. Returns a function that runs a script, for its exit code. */
 async function promote(agent: string, settings: Settings, calls: readonly string[]) {
   const home = `/opt/agents/${agent}`;
-  const run = async (action: string, reason = '') => {
+  const run = async (action: string, reason = '', more = {}) => {
     const variables = {
       ...scriptEnvironment(action, settings),
       ...ON_MASTER,
@@ -84,6 +84,7 @@ async function promote(agent: string, settings: Settings, calls: readonly string
       KOI_TELL: '/run/tell/50-trial',
       KOI_CGROUP: CGROUP,
       KOI_REASON: reason,
+      ...more,
     };
     const words = Object.entries(variables).map(([name, value]) => `'${name}=${value}'`);
     const command = `env -i ${words.join(' ')} ${home}/${action} >>/var/log/scripts.log 2>&1`;
@@ -132,11 +133,11 @@ for (const reason of ['planned', 'lost-lease']) {
   );
 }
 
-/** This worker's su has ended at once, so only its environment shows where it comes from. */
-const DETACHED = `su worker -c 'setsid -f ${WORKER}'`;
+/** The su of these workers has ended at once. The second one has also lost the unit's environment. */
+const DETACHED = [`su worker -c 'setsid -f ${WORKER}'`, `su - worker -c 'setsid -f ${WORKER}'`];
 
 here('systemd-unit: the stop after a crash ends the login sessions', async (t) => {
-  const run = await promote('systemd-unit', { unit: 'job.service' }, [...CALLS, DETACHED]);
+  const run = await promote('systemd-unit', { unit: 'job.service' }, [...CALLS, ...DETACHED]);
   t.is(await run('status'), 90);
   await guest.type(`systemctl kill --signal=KILL job; pkill -KILL -x 'su|runuser|sudo'`);
   t.notDeepEqual(await workers(), []);
@@ -148,12 +149,21 @@ for (const reason of ['planned', 'lost-lease']) {
   here(`systemd-timer: a demotion ends the job's login sessions (${reason})`, async (t) => {
     await guest.type(`rm -f /var/lib/systemd/timers/stamp-batch.timer
       systemd-run su worker -c 'exec sleep 998'`);
-    const run = await promote('systemd-timer', { unit: 'batch' }, [...CALLS, DETACHED]);
+    const run = await promote('systemd-timer', { unit: 'batch' }, [...CALLS, ...DETACHED]);
     t.is(await run('demote', reason), 0);
     t.deepEqual(await workers(), []);
     t.is((await guest.attempt(`pgrep -xf 'sleep 998'`)).code, 0);
   });
 }
+
+here('systemd-timer: the removal of the service leaves no drop-in', async (t) => {
+  const dropIns = () => guest.type('systemctl show -P DropInPaths batch');
+  await guest.type('rm -f /var/lib/systemd/timers/stamp-batch.timer');
+  const run = await promote('systemd-timer', { unit: 'batch' }, DETACHED);
+  t.regex(await dropIns(), /zz-koi-trace/);
+  t.is(await run('stop', 'planned', { KOI_IS_REMOVED: '1' }), 0);
+  t.is(await dropIns(), '\n');
+});
 
 here("ocf: a demotion ends the login sessions that the agent's stop has left", async (t) => {
   await guest.type(`systemd-run su worker -c 'exec sleep 997'`);

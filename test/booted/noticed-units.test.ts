@@ -166,21 +166,18 @@ here('a unit starts although koi cannot be told', async (t) => {
   t.notRegex(await guest.type('systemctl --failed'), /koi-notice/);
 });
 
-here(
-  'a unit with the drop-in of an earlier release gets a new one without a restart',
-  async (t) => {
-    await promote();
-    const main = await systemctl('show -P MainPID');
-    await guest.type(`cd /run/systemd/system && systemctl stop 'koi-started-*' && rm koi-* &&
-    sed -i -E '/koi-(notice|ended)/d' */zz-koi.conf && systemctl daemon-reload`);
-    t.is(await run('status', ON_MASTER), 90);
-    t.regex(await systemctl('show -P OnFailure'), /koi-notice/);
-    t.is(await systemctl('show -P MainPID'), main);
-    await endCleanly();
-    t.is(await run('status', LEASED), 90);
-    await guest.untilSucceeds("pgrep -xf 'sleep 1000'");
-  },
-);
+here('a running unit whose drop-in is lost gets a new one without a restart', async (t) => {
+  await promote();
+  const main = await systemctl('show -P MainPID');
+  await guest.type(`cd /run/systemd/system && systemctl stop 'koi-started-*' && rm koi-* */zz-koi.conf &&
+    systemctl daemon-reload`);
+  t.is(await run('status', ON_MASTER), 90);
+  t.regex(await systemctl('show -P OnFailure'), /koi-notice/);
+  t.is(await systemctl('show -P MainPID'), main);
+  await endCleanly();
+  t.is(await run('status', LEASED), 90);
+  await guest.untilSucceeds("pgrep -xf 'sleep 1000'");
+});
 
 /** Adds a drop-in of an administrator to the unit, until the end of the test. */
 async function edit(t: ExecutionContext, lines: string, name = 'zzz'): Promise<void> {
