@@ -273,7 +273,7 @@ koi_tell_replication() { # which of them, line
 # Adds a line, and starts no process. A line break becomes a space, since refusing the text would hide a failed check.
 koi_tell_health() { # which of them, line
   koi_can_tell "$1" || return 0
-  # koi-runner creates and empties the file. An earlier version does neither, and the file would grow for ever.
+  # koi-runner creates and empties the file. Without that, the file would grow for ever.
   [ -e "$KOI_TELL/health" ] || return 0
   koi_told=$2 koi_break='
 '

@@ -140,7 +140,7 @@ export function kindOfDifference(own: Entry | undefined, wanted: Entry) {
   if (own === undefined) return 'lacking';
   if (own.kind !== wanted.kind || own.content !== wanted.content) return 'content';
   if (own.access !== wanted.access) return 'access';
-  // Earlier releases do not report them.
+  // A manifest need not have them.
   if (own.attributes === undefined || wanted.attributes === undefined) return undefined;
   return own.attributes === wanted.attributes ? undefined : 'attributes';
 }

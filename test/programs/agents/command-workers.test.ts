@@ -83,13 +83,6 @@ class Job {
     await this.#untilWorking();
   }
 
-  /** Its watcher adopts no orphans, has no cgroup of its own, and kills only its process group. */
-  async promoteAsEarlierRelease(): Promise<void> {
-    const watcher = `setsid sh -c 'trap "kill -KILL 0" TERM; sh -c "$0" & wait' "$0"`;
-    this.runIn('9', `${watcher} & echo $! $(cut -d' ' -f22 /proc/$!/stat) >${this.service.memory}`);
-    await this.#untilWorking();
-  }
-
   async #untilWorking(): Promise<void> {
     const explain = () => this.service.log;
     await until(() => this.living('worker').length === this.#count, { explain });
@@ -177,23 +170,4 @@ withCgroups('without its watcher, the cgroup has the workers, and nothing else',
   await job.killWatcher();
   job.assertEndedBy('demote');
   t.is(job.living('other').length, 1);
-});
-
-asRoot("an earlier release's program is demoted with its workers", async (t) => {
-  const job = new Job(t, ATTACHED);
-  await job.promoteAsEarlierRelease();
-  t.is(job.run('status'), 90);
-  t.is(job.run('promote'), 0);
-  t.is(job.living('worker').length, ATTACHED.length);
-  job.assertEndedBy('demote');
-});
-
-withCgroups("an earlier release's detached workers are found in its cgroup", async (t) => {
-  const job = new Job(t, ALL);
-  job.addCgroup();
-  job.runIn('9', 'sleep 100 & echo other $!; sleep 0.02');
-  await job.promoteAsEarlierRelease();
-  job.runIn('10', 'sleep 100 & echo other $!');
-  job.assertEndedBy('demote');
-  t.is(job.living('other').length, 2);
 });
