@@ -1,5 +1,5 @@
 // Tests what systemctl and the packages do to the units of databases that koi runs. One host has four of them, from the
-// release a00140ec, and a PostgreSQL that koi does not manage.
+// last release, and a PostgreSQL that koi does not manage.
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
@@ -9,10 +9,10 @@ import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
 import { fetchPackages } from './guest-packages.ts';
 import { packRelease } from './other-version.ts';
-import { GUARDLESS_RELEASE, missingRelease } from './released-programs.ts';
+import { LAST_RELEASE, missingRelease } from './released-programs.ts';
 import { trialPackage } from './trial-package.ts';
 
-const here = skipIfMissing(test.serial, missingForGuests(), missingRelease(GUARDLESS_RELEASE));
+const here = skipIfMissing(test.serial, missingForGuests(), missingRelease(LAST_RELEASE));
 
 const VERSION = DEBIANS[chosenDebian()].postgresql;
 const [MAIN, OTHER] = [`postgresql@${VERSION}-main`, `postgresql@${VERSION}-other`];
@@ -52,12 +52,12 @@ async function requireReload(command: string, value: string, ports = [5_432]): P
     await guest.untilSucceeds(`${psql('show work_mem', port)} | grep -x ${value}`);
 }
 
-test.before('install a00140ec', async (t) => {
+test.before('install the last release', async (t) => {
   t.timeout(900_000);
   cluster = await GuestCluster.open(trialPackage(), ['a']);
   guest = cluster.guest('a');
   const place = join(cluster.shared, 'last');
-  const last = await packRelease(GUARDLESS_RELEASE, place, '--deb', '--version', '0.0.9');
+  const last = await packRelease(LAST_RELEASE, place, '--deb');
   const packages = [...SERVERS, 'mariadb-backup', 'logrotate'];
   await fetchPackages(cluster, ...packages);
   await guest.type(`${APT} install --no-install-recommends ${packages.join(' ')} ${last}`);
@@ -70,7 +70,7 @@ test.before('install a00140ec', async (t) => {
 test.after.always('remove', async () => await cluster?.close());
 test.afterEach('no unit has failed', async (t) => t.is(await guest.type(FAILED), ''));
 
-here('an upgrade of koi guards the units, and restarts no server', async (t) => {
+here('an upgrade of koi keeps the units guarded, and restarts no server', async (t) => {
   await guest.type(`${APT} install ./koi.deb`);
   await untilRefusal('yes');
   t.is(await guest.type(PROCESSES), processes);

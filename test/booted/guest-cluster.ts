@@ -46,7 +46,7 @@ const TIMES = 'masterLease: 4s';
 /** Packages and databases make the daemons of two clusters wait for a processor. */
 export const PATIENT_TIMES = 'preset: patient';
 
-/** For tests in which leaders fail, and for releases that lack that preset. */
+/** For tests in which leaders fail. */
 export const LONG_LEASES = 'heartbeat: 500ms, leaderLease: 3s, masterLease: 9s';
 
 /** The port of the web service, on each guest's own loopback. */
@@ -375,12 +375,9 @@ export class GuestCluster {
   /** The versions of a guest's running daemons, as they report them: "koi-elector 0.1.0". */
   async releases(name: string): Promise<readonly string[]> {
     const { out } = await this.guest(name).attempt('koi-admin local');
-    // Earlier versions print `release`.
-    return [...out.matchAll(/^(koi-\w+) .*, (?:version|release) (\S+),/gm)].map(
-      ([, daemon, release]) => {
-        return `${daemon} ${release}`;
-      },
-    );
+    return [...out.matchAll(/^(koi-\w+) .*, version (\S+),/gm)].map(([, daemon, release]) => {
+      return `${daemon} ${release}`;
+    });
   }
 
   /** The last view of the cluster, the script log and each guest's logs, for the message of a failed test. */

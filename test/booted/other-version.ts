@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
-import { build, git, unpackRelease } from './released-programs.ts';
+import { build, git, modulesOf, unpackRelease } from './released-programs.ts';
 import { copySources, inside } from './source-copy.ts';
 
 /** The changes that make a later version: file, old text, new text. */
@@ -31,7 +31,8 @@ export async function packRelease(commit: string, place: string, ...options: rea
   unpackRelease(commit, place);
   const made = `${git('show', '--no-patch', '--format=%ct', commit)}`.trim();
   const command = ['node_modules/.bin/node', 'packaging/package.ts', '--quick', '--to', 'made'];
-  const said = await inside(place, [...command, ...options], { SOURCE_DATE_EPOCH: made });
+  const env = { SOURCE_DATE_EPOCH: made };
+  const said = await inside(place, [...command, ...options], env, modulesOf(commit));
   return join(place, 'made', basename(said.trim()));
 }
 

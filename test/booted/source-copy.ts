@@ -17,15 +17,16 @@ export function copySources(place: string): void {
   }
 }
 
-/** Runs a command in a copy as if it had its own node_modules. Returns its output. */
+/** Runs a command in a copy as if `modules` were its own node_modules. Returns its output. */
 export async function inside(
   place: string,
   command: readonly string[],
   env: NodeJS.ProcessEnv = {},
+  modules = join(ROOT, 'node_modules'),
 ): Promise<string> {
   mkdirSync(join(place, 'node_modules'), { recursive: true });
   const mount = 'mount --bind "$1" node_modules && shift && exec "$@"';
-  const words = ['--mount', 'sh', '-c', mount, 'sh', join(ROOT, 'node_modules'), ...command];
+  const words = ['--mount', 'sh', '-c', mount, 'sh', modules, ...command];
   const PATH = `${join(place, 'node_modules/.bin')}:${process.env['PATH']}`;
   const options = { cwd: place, env: { ...process.env, PATH, ...env } };
   // With a low priority, because a test cluster may be running.

@@ -1,6 +1,6 @@
 // Runs two hosts with kernels of their own, a and b, and the witness c in a container. All are Debian 13 with the
 // unchanged package. a and b have an empty second disk.
-import { truncateSync, writeFileSync } from 'node:fs';
+import { copyFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Cluster, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
@@ -21,6 +21,9 @@ const HOSTS = ['a', 'b', 'c'];
 
 export const DEVICE = '/dev/mapper/data';
 
+/** The current package on each host, even if another one is installed. */
+export const PRESENT = '/root/present.deb';
+
 /** Starting a program takes ten times as long in these kernels, so the grace is long. */
 const TIMES =
   'heartbeat: 500ms, leaderLease: 2500ms, masterLease: 4500ms, demoteGrace: 4s, takeoverLimit: 60s';
@@ -38,6 +41,8 @@ timing: { ${times} }
 recovery: { delay: 2s, promotionHold: 1s }`;
 
 export interface DrbdOptions {
+  /** Makes the package to install in place of the current one. */
+  makePackage?(): Promise<string>;
   /** a runs Debian's ordinary kernel in an emulator. All times are longer. */
   readonly hasDebianKernel?: boolean;
   /** These suffice only on an idle machine. */
@@ -57,13 +62,15 @@ export class DrbdCluster {
   private constructor(network: TestNetwork, layers: readonly string[], deb: string) {
     this.network = network;
     this.#layers = [this.#folder.makeFolder('common'), ...layers];
-    makeCommonLayer(this.#folder.makeFolder('common'), deb, HOSTS);
+    const common = this.#folder.makeFolder('common');
+    makeCommonLayer(common, deb, HOSTS);
+    copyFileSync(trialPackage(), join(common, PRESENT));
     this.c = this.#container('c');
   }
 
   /** Resolves when a or b is master. */
   static async open(options: DrbdOptions = {}): Promise<DrbdCluster> {
-    const [deb, own] = [trialPackage(), drbdLayers()];
+    const [deb, own] = [(await options.makePackage?.()) ?? trialPackage(), drbdLayers()];
     const layers = options.hasDebianKernel ? own.toSpliced(1, 1, ...kernelLayer().layers) : own;
     const cluster = new DrbdCluster(await TestNetwork.open([...HOSTS, 'client']), layers, deb);
     try {

@@ -21,9 +21,7 @@ export const koiRelease: PostgresManager = {
     const released = new ReleasedHosts();
     try {
       await released.install(['all'], RELEASE);
-      // An earlier commit may not know this key.
-      const times = LAST_RELEASE.startsWith(RELEASE) ? {} : { suspendFor: undefined };
-      const servers = await openKoi(network, { times, programs: released.programsOf('all') });
+      const servers = await openKoi(network, { programs: released.programsOf('all') });
       return { ...servers, close: () => servers.close().finally(() => released.remove()) };
     } catch (error) {
       released.remove();

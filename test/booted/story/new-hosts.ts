@@ -6,11 +6,11 @@ import { ROOT } from '../../../packaging/bundles.ts';
 import { guestNames, LONG_LEASES } from '../guest-cluster.ts';
 import { install, PRESENT, rollOut } from '../package-rollout.ts';
 import { DATABASE, passfileLine } from '../postgres-guests.ts';
+import { LAST_VERSION } from '../released-programs.ts';
 import {
   cluster,
   database,
   here,
-  LAST_VERSION,
   lastPackage,
   presentPackage,
   serverStart,

@@ -8,13 +8,7 @@ import { LAST_RELEASE, missingRelease } from '../released-programs.ts';
 import { trialPackage } from '../trial-package.ts';
 import { missingForUpgrades, NEWEST_HOME, UpgradeCluster } from '../upgrade-cluster.ts';
 
-/** The release from which the hosts are upgraded. Before a release, `KOI_TEST_RELEASE` also tries the last but one. */
-const RELEASE = process.env['KOI_TEST_RELEASE'] || LAST_RELEASE;
-
-export const here = skipIfMissing(test.serial, missingForUpgrades(), missingRelease(RELEASE));
-
-/** The version that the release's package gets. Its own is also that of the checkout, until the next release. */
-export const LAST_VERSION = '0.1.9';
+export const here = skipIfMissing(test.serial, missingForUpgrades(), missingRelease(LAST_RELEASE));
 
 /** What a host needs to send notifications to itself, by name and by mail. */
 export const RECEIVER_PACKAGES = ['ca-certificates', 'curl', 'dnsmasq-base'];
@@ -32,7 +26,7 @@ test.before('boot, and install PostgreSQL', async (t) => {
   cluster = await GuestCluster.open(presentPackage, [...guestNames, 'd']);
   database = new UpgradeCluster(cluster);
   [lastPackage] = await Promise.all([
-    packRelease(RELEASE, join(cluster.shared, 'last'), '--deb', '--version', LAST_VERSION),
+    packRelease(LAST_RELEASE, join(cluster.shared, 'last'), '--deb'),
     database.installServers(...RECEIVER_PACKAGES),
   ]);
   await database.addVersion(NEWEST_HOME);
