@@ -1,6 +1,14 @@
 // Makes an .rpm, and an archive for any other Linux, from the files of the Debian package.
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './bundles.ts';
 import type { Processor } from './processors.ts';
@@ -14,6 +22,8 @@ const DEBIAN_ONLY = ['usr/share/lintian', 'etc/needrestart', 'usr/share/doc/koi/
  */
 const CONFIGURATION = '/etc/koi/koi.yaml';
 const OWN_FOLDERS = /^\/(etc\/koi|usr\/lib\/koi|usr\/share\/(koi|doc\/koi|fish))(\/|$)/;
+
+const CHECK_UPGRADE = join(ROOT, 'packaging/debian/koi.preinst');
 
 export interface OtherPackagesOptions {
   /** The path of the Debian package whose files are repacked. */
@@ -46,6 +56,7 @@ export function makeOtherPackages(options: OtherPackagesOptions): readonly strin
   const other = join(ROOT, 'packaging/other');
   cpSync(join(other, 'setup'), join(files, 'usr/lib/koi/setup'));
   cpSync(join(other, 'install'), join(scratch, name, 'install'));
+  cpSync(CHECK_UPGRADE, join(scratch, name, 'check-upgrade'));
   return [makeArchive(options, name), makeRpm(options, files)];
 }
 
@@ -112,6 +123,8 @@ koi keeps a database, an IP address or an application active on one of several h
 If that host fails, a standby takes over. A majority vote and a lease prevent split brain.
 %install
 cp -a '${files}'/. %{buildroot}/
+%pre
+${readFileSync(CHECK_UPGRADE, 'utf8')}
 %post
 if [ "$1" = 1 ]; then /usr/lib/koi/setup install; else /usr/lib/koi/setup upgrade; fi
 %preun

@@ -14,6 +14,8 @@ import { trialPackage } from './trial-package.ts';
 const here = skipIfMissing(test.serial, missingForGuests());
 let folder = '';
 
+const RPM = 'rpm --root "$root" --nodeps';
+
 test.before('pack', (t) => {
   t.timeout(600_000);
   const deb = trialPackage();
@@ -87,16 +89,15 @@ function checkLife(t: ExecutionContext, said: string): void {
 
 here('the .rpm installs, upgrades and removes', (t) => {
   t.timeout(300_000);
-  const rpm = 'rpm --root "$root" --nodeps';
   const names = readdirSync(folder)
     .filter((name) => name.endsWith('.rpm'))
     .toSorted();
   const [first = '', second = ''] = names;
   const said = inCopy(
     lifeOf({
-      install: `${rpm} -i ${first}`,
-      upgrade: `${rpm} -U ${second}`,
-      remove: `${rpm} -e koi`,
+      install: `${RPM} -i ${first}`,
+      upgrade: `${RPM} -U ${second}`,
+      remove: `${RPM} -e koi`,
     }),
   );
   checkLife(t, said);
@@ -136,3 +137,42 @@ wait $!
     t.is(said, '');
   },
 );
+
+/** Tries an upgrade that must be refused. Returns its messages, and `changed` if it has touched koi's Node. */
+function refusedUpgrade(install: string, preparation: string, upgrade: string): string {
+  return inCopy(`
+${install} >&2
+${preparation}
+node=$root/usr/lib/koi/node && inode=$(stat -c %i "$node")
+! ${upgrade} 2>&1 || echo succeeded
+[ "$(stat -c %i "$node")" = "$inode" ] || echo changed
+`);
+}
+
+const WITHOUT_LIBATOMIC = "inside 'dpkg --remove --force-depends libatomic1' >&2";
+
+here('without libatomic, the archive and dpkg name it, and replace nothing', (t) => {
+  t.timeout(300_000);
+  const dpkg = "inside 'dpkg -i /root/koi.deb'";
+  for (const said of [
+    refusedUpgrade(fromArchive('0.1.0'), WITHOUT_LIBATOMIC, fromArchive('0.1.1')),
+    refusedUpgrade(`cp '${trialPackage()}' "$root/root/koi.deb"; ${dpkg}`, WITHOUT_LIBATOMIC, dpkg),
+  ]) {
+    t.regex(said, /libatomic1/);
+    t.notRegex(said, /^(succeeded|changed)$/m);
+  }
+  t.regex(inCopy('rpm -q --requires koi-0.1.1*.rpm'), /^libatomic\.so\.1\(\)\(64bit\)$/m);
+});
+
+here('the archive and the .rpm do not replace a running koi older than 0.3.0', (t) => {
+  t.timeout(300_000);
+  const runningOld = `rm "$root/usr/bin/koi-admin" && cp /bin/true "$root/usr/bin/systemctl"
+printf '#!/bin/sh\\necho 0.2.0\\n' | install /dev/stdin "$root/usr/bin/koi-admin"`;
+  for (const said of [
+    refusedUpgrade(fromArchive('0.1.0'), runningOld, fromArchive('0.1.1')),
+    refusedUpgrade(`${RPM} -i koi-0.1.0*.rpm`, runningOld, `${RPM} -U koi-0.1.1*.rpm`),
+  ]) {
+    t.regex(said, /koi 0\.2\.0 is running.*\nUpgrade the cluster to 0\.3\.0 first/);
+    t.notRegex(said, /^(succeeded|changed)$/m);
+  }
+});

@@ -105,7 +105,7 @@ for (const processor of PROCESSORS) {
 
     const needs = output(`${gnu}-linux-gnu-objdump`, '--private-headers', program);
     const libraries = [...needs.matchAll(/NEEDED +(\S+)/g)].map(([, name = '']) => name);
-    const declared = /^(lib(c|dl|m|pthread|gcc_s|stdc\+\+)\.so|ld-linux)/;
+    const declared = /^(lib(atomic|c|dl|m|pthread|gcc_s|stdc\+\+)\.so|ld-linux)/;
     t.deepEqual(
       libraries.filter((name) => !declared.test(name)),
       [],

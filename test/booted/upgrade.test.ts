@@ -1,12 +1,12 @@
-// Tests upgrades and downgrades while a service runs: of system libraries, and of koi to the next version, from
-// and to the first version, and to a later one with another protocol.
+// Tests upgrades on hosts with a service: of system libraries, and of koi to the next version, from the first version,
+// and to a later one with another protocol.
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { Instant } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
 import test from 'ava';
 import { missingForGuests } from './guest-base.ts';
-import { GuestCluster } from './guest-cluster.ts';
+import { GuestCluster, guestNames } from './guest-cluster.ts';
 import { PackageMaker, packRelease } from './other-version.ts';
 import { install, masterLast, PRESENT, rollOut } from './package-rollout.ts';
 import { FIRST_RELEASE, missingRelease } from './released-programs.ts';
@@ -89,12 +89,23 @@ here('unattended-upgrades bring the next release to all, and no service notices'
   });
 });
 
-hereWithHistory('downgraded to the first release, no service notices', async (t) => {
-  await rollOut(t, cluster, FIRST, (name) => install(cluster, name, released));
-});
+hereWithHistory('the first release is upgraded only while it is stopped', async (t) => {
+  const daemons = (verb: string) =>
+    cluster.typeEverywhere(() => `systemctl ${verb} koi-runner koi-elector`);
+  await daemons('stop');
+  await cluster.typeEverywhere(() => 'rm -r /var/lib/koi/*');
+  for (const name of guestNames) await install(cluster, name, released);
+  await daemons('start');
+  const { master, epoch } = await cluster.untilSettled();
+  const web = await cluster.webProcess(master);
+  await t.throwsAsync(install(cluster, master, PRESENT), { message: /to 0\.3\.0 first/ });
+  t.is(await cluster.guest(master).type('koi-admin --version'), `${FIRST}\n`);
+  t.is(await cluster.webProcess(master), web);
 
-hereWithHistory('upgraded from the first release, no service notices', async (t) => {
-  await rollOut(t, cluster, VERSION, (name) => install(cluster, name, PRESENT));
+  await daemons('stop');
+  for (const name of guestNames) await install(cluster, name, PRESENT);
+  await daemons('start');
+  t.true((await cluster.untilSettled()).epoch > epoch, 'it continues the stored epochs');
 });
 
 here(
