@@ -53,7 +53,6 @@ const DIRECTORY_ORDER = {
   'services/agent/src': [
     'core/facts',
     'core/stored',
-    'core/earlier',
     'core/rules',
     'core',
     'core/loop',

@@ -17,15 +17,6 @@ export const SECOND_LAST_RELEASE = '167020fc35151573ee5b9ba8ae150fab6eb84fd2';
 /** It knows no certificates that can only read. */
 export const READERLESS_RELEASE = 'cfa688524500b6b4c07b4975394623cdad19e572';
 
-/** It does not guard the units of databases, and suspends no primary. */
-export const GUARDLESS_RELEASE = 'a00140ec784a11db3ef4a55ff498a246600e39fb';
-
-/** Its agents are scripts. */
-export const SCRIPT_RELEASE = '05514e29d45487aa12e4b378cde929bb87e0ff55';
-
-/** Its resident agents listen on pipes. */
-export const PIPE_RELEASE = 'c33d94ed0797b4d340f730b952783d5f89c3da9c';
-
 /** A shallow clone and a source archive lack the releases. */
 export function missingRelease(commit: string): Missing {
   const { status } = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT });

@@ -89,18 +89,6 @@ here('a secret is in no log, command line or public file', async (t) => {
   t.notRegex(await guest.type('journalctl -u koi-runner && ps -eww -o args'), /hunter2/);
 });
 
-here(
-  'the unit of a server that koi has started without it is read without a restart',
-  async (t) => {
-    const servers = SERVERS.map(({ program }) => `pgrep -ox ${program}`).join(' && ');
-    const before = await guest.type(servers);
-    await guest.type(`rm /run/koi-*.limits /run/koi-*/unit &&
-    find /run/koi -path '*/agent/process' -exec cut -d ' ' -f 1 {} + | xargs kill -KILL`);
-    await guest.untilSucceeds('[ $(grep -l 12345 /run/koi-*/unit | wc -l) = 3 ]', 500);
-    t.is(await guest.type(servers), before);
-  },
-);
-
 here('a restart applies a changed drop-in of a guarded unit', async (t) => {
   await guest.type(`sed -i s/12345:12346/13000/ /etc/systemd/system/*.d/own.conf && systemctl daemon-reload &&
     koi-admin stop a --wait && koi-admin start a --wait`);

@@ -150,7 +150,7 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
   {
     database: 'Redis',
     why: 'the leader elects such a host only if its server changes after its last status, or has an earlier release',
-    rules: ['loading', 'restarted', 'foreign-data', 'earlier-leader'],
+    rules: ['loading', 'restarted', 'foreign-data', 'leader-without-sets'],
     test: 'redis/core/rare-rules.test.ts',
   },
   {

@@ -107,7 +107,7 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
       'waiting',
       'test/databases/{postgresql,pgbouncer}/*',
       'test/databases/postgresql/{backup-tools,hand-back,last-release}',
-      'test/databases/postgresql/{guardless,last-release,resident,second-last}-upgrade',
+      'test/databases/postgresql/last-release-upgrade',
     ),
   ),
   // pgBackRest refuses a version that is newer than itself.

@@ -1,5 +1,5 @@
 // koi-agent DATABASE DIRECTORY USER: the resident agent of one database service. agents/NAME/resident starts it.
-import { existsSync, statSync, writeSync } from 'node:fs';
+import { statSync, writeSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Decisions } from './core/decisions.ts';
 import type { CallMemory } from './core/facts/call-memory.ts';
@@ -108,10 +108,8 @@ async function serve<Snapshot, Step extends AnyStep, Findings, Memory extends Ca
   new Resident(link, own, decisions, (agent) => new Kind(agent, directory)).run();
 }
 
-/** Whether this program's file has been removed, or the agent of an earlier release has taken its place. */
+/** Whether this program's file has been removed. */
 function isUninstalled(): boolean {
-  // After a downgrade, the scripts have started an agent of their own, with its FIFOs in this directory.
-  if (existsSync(`${directory}.link`)) return true;
   try {
     statSync(program);
     return false;

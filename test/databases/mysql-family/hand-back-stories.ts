@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import type { Findings } from '@koi/lib/services/hand-back';
 import anyTest, { type ExecutionContext } from 'ava';
-import { GUARDLESS_RELEASE, missingRelease } from '../../booted/released-programs.ts';
 import { TestNetwork } from '../../daemons/cluster/test-network.ts';
 import type { Host } from '../../programs/agents/replicated-trial.ts';
-import { LeavingHost, releasedSetup } from '../../programs/setup/leaving/leaving-host.ts';
+import { LeavingHost } from '../../programs/setup/leaving/leaving-host.ts';
 import { MysqlFiles, PASSWORD } from './mysql-files.ts';
 import { MysqlTrial } from './mysql-trial.ts';
 import type { ServerKind } from './server-kind.ts';
@@ -68,13 +68,34 @@ function changeRights(trial: MysqlTrial, verb: 'grant' | 'revoke'): void {
   trial.sql('b', `set sql_log_bin = 0; ${lock} = 0; ${change}; ${lock} = 1`);
 }
 
+/** Returns the findings that a00140ec stores for a host. The path of its data directory ends with a slash. */
+function firstFormOfFindings(
+  trial: MysqlTrial,
+  kind: ServerKind,
+  host: Host,
+  main: string,
+): Findings {
+  const place = join(trial.files.folder, host);
+  const hasLogOfKoi = trial.sql(host, 'select @@log_bin_basename').endsWith('koi-bin');
+  return {
+    units: [`${kind.agent}.service`],
+    places: { data: `${place}/data/`, socket: `${place}/socket`, main },
+    settings: {
+      ...(hasLogOfKoi && { 'log-bin': 'koi-bin' }),
+      port: '3306',
+      'bind-address': '*',
+      'server-id': trial.sql(host, 'select @@server_id'),
+    },
+  };
+}
+
 export function testHandBack(kind: ServerKind): void {
-  const test = skipIfMissing(anyTest.serial, kind.missing, missingRelease(GUARDLESS_RELEASE));
+  const test = skipIfMissing(anyTest.serial, kind.missing);
 
   test('a hand-back of a00140ec continues, and the standby stays locked', async (t) => {
     const { trial, folder, a, b, stop } = await openPair(t, kind, true);
-    const released = await releasedSetup(t);
-    for (const host of [b, a]) host.withdrawBy(t, released);
+    b.withdrawWith(firstFormOfFindings(trial, kind, 'b', `${folder}/b/my.cnf`));
+    a.withdrawWith(firstFormOfFindings(trial, kind, 'a', `${folder}/my.cnf`));
     if (kind.agent === 'mysql') changeRights(trial, 'revoke');
     stop();
     a.take('release');

@@ -1,10 +1,10 @@
-// Tests the upgrade from a release, while clients write all the time.
+// Tests the upgrade from the last release, while clients write all the time.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { missingNamespaces } from '@koi/lib/base/needs.fixture';
 import type { Duration } from '@koi/lib/base/time';
 import anyTest, { type ExecutionContext } from 'ava';
-import { missingRelease, SCRIPT_RELEASE } from '../../booted/released-programs.ts';
-import { agentProcesses, listProcesses } from '../../daemons/cluster/host-processes.ts';
+import { LAST_RELEASE, missingRelease } from '../../booted/released-programs.ts';
+import { agentProcesses } from '../../daemons/cluster/host-processes.ts';
 import { ReleasedHosts } from '../../daemons/cluster/released-hosts.ts';
 import { DatabaseCluster, HOSTS } from '../common/database-cluster.ts';
 import { surviveKilledServer } from '../common/failover-stories.ts';
@@ -17,7 +17,6 @@ const WATCHED_FOR: Duration = 3_000;
 
 const released = new ReleasedHosts();
 let cluster: DatabaseCluster;
-let hadScripts: boolean;
 
 function agentOf(host: string): number | undefined {
   return agentProcesses(cluster.koi.name, host, 'mysql')[0];
@@ -34,8 +33,6 @@ async function upgrade(t: ExecutionContext, host: string): Promise<void> {
   await sleep(WATCHED_FOR);
   t.deepEqual(await look(), before, koi.tell());
   t.is(agentOf(host), agent, koi.tell());
-  const watchers = listProcesses(koi.name, host).match(/\/watch$/gm);
-  t.is(watchers?.length ?? 0, hadScripts ? 1 : 0, "of the scripts, only the server's parent stays");
 }
 
 async function switchOver(t: ExecutionContext, target: string): Promise<void> {
@@ -56,14 +53,13 @@ async function replaceDisk(host: string): Promise<void> {
   await cluster.untilSettled();
 }
 
-export function testUpgrade(kind: ServerKind, release: string): void {
-  hadScripts = release === SCRIPT_RELEASE;
+export function testUpgrade(kind: ServerKind): void {
   cluster = new DatabaseCluster(mysqlFamily(kind), {
     store: false,
     programsOf: released.programsOf,
   });
-  anyTest.serial.before('install', () => released.install(HOSTS, release));
-  const test = testsUnderWriter(cluster, missingNamespaces('mount'), missingRelease(release));
+  anyTest.serial.before('install', () => released.install(HOSTS, LAST_RELEASE));
+  const test = testsUnderWriter(cluster, missingNamespaces('mount'), missingRelease(LAST_RELEASE));
   anyTest.after.always('uninstall', () => released.remove());
 
   test('a standby and the primary are upgraded, and no server restarts', async (t) => {

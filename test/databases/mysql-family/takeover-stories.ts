@@ -189,16 +189,13 @@ export function testMariadbTakeovers(): void {
     );
   });
 
-  test("binlog_format is the owner's choice, and koi takes back only the ROW of a00140ec", async (t) => {
+  test("binlog_format is the owner's choice", async (t) => {
     const { trial, a } = await settledTrial(t, MARIADB);
     t.is(trial.sql(a, FORMAT), 'MIXED');
     trial.sql(a, 'set global binlog_format = ROW');
     await trial.untilSettled();
     t.is(trial.sql(a, FORMAT), 'ROW');
-    const flag = `${trial.recordOf(a)}.agent/log-format`;
-    writeFileSync(flag, 'ROW');
-    await trial.until('koi has forgotten its choice', () => !existsSync(flag), [a]);
-    t.is(trial.sql(a, FORMAT), 'MIXED');
+    trial.sql(a, 'set global binlog_format = MIXED');
   });
 
   test('a time limit for statements ends no copy', async (t) => {

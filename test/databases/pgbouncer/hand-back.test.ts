@@ -3,17 +3,11 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { missingProgram, missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
-import { GUARDLESS_RELEASE, missingRelease } from '../../booted/released-programs.ts';
 import { freePorts } from '../../daemons/cluster/free-port.ts';
-import { LeavingHost, releasedSetup } from '../../programs/setup/leaving/leaving-host.ts';
+import { LeavingHost } from '../../programs/setup/leaving/leaving-host.ts';
 
 const PROGRAM = '/usr/sbin/pgbouncer';
-const test = skipIfMissing(
-  anyTest.serial,
-  missingRoot(),
-  missingProgram(PROGRAM, 'pgbouncer'),
-  missingRelease(GUARDLESS_RELEASE),
-);
+const test = skipIfMissing(anyTest.serial, missingRoot(), missingProgram(PROGRAM, 'pgbouncer'));
 
 function poolerWith(t: ExecutionContext, main: string): LeavingHost {
   const host = new LeavingHost(t, {
@@ -34,7 +28,7 @@ test('databases without a host get the primary, also after a note of a00140ec', 
   const own = `[pgbouncer]\nauth_type = any\nlisten_port = ${port}\nunix_socket_dir = HERE/own`;
   const host = poolerWith(t, `${databases}\n[users]\nann = pool_mode=session\n${own}\n`);
   const before = host.textOf('main.ini');
-  host.withdrawBy(t, await releasedSetup(t));
+  host.withdrawWith({ units: ['pgbouncer.service'], places: {}, settings: {} });
   t.is(host.take('release').notes.length, 2);
   t.is(host.take('release').notes.length, 0);
   t.is(host.textOf('main.ini'), before.replace('shop =', 'shop = host=127.0.0.1'));

@@ -207,11 +207,3 @@ test('files that postgres may not read fail a check, and no failover follows', a
   chmodSync(mark, 0o644);
   await trial.untilCheck(a, 'commits-wait', 'passed');
 });
-
-test('after a downgrade the agent makes way for the one that listens on FIFOs', async (t) => {
-  const { trial, b } = await settledTrial(t);
-  const [agent, server] = [trial.agentOf(b), serverOf(trial, b)];
-  mkdirSync(`${trial.recordOf(b)}.link`);
-  await trial.until('the agent is gone', () => !runs(agent), []);
-  t.true(runs(server));
-});

@@ -4,14 +4,13 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } 
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
-import { GUARDLESS_RELEASE, missingRelease } from '../../booted/released-programs.ts';
 import { missingNetwork, TestNetwork } from '../../daemons/cluster/test-network.ts';
 import type { Host } from '../../programs/agents/replicated-trial.ts';
-import { LeavingHost, releasedSetup } from '../../programs/setup/leaving/leaving-host.ts';
+import { LeavingHost } from '../../programs/setup/leaving/leaving-host.ts';
 import { BIN, PostgresFiles, VERSION } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 
-const test = skipIfMissing(anyTest.serial, missingNetwork(), missingRelease(GUARDLESS_RELEASE));
+const test = skipIfMissing(anyTest.serial, missingNetwork());
 const PAIR = ['a', 'b'] as const;
 
 async function openPair(t: ExecutionContext, keepsStandbys: boolean) {
@@ -47,14 +46,26 @@ async function openPair(t: ExecutionContext, keepsStandbys: boolean) {
 
 test('a hand-back of a00140ec continues, and the standby follows', async (t) => {
   const { trial, a, b, stop } = await openPair(t, true);
-  const released = await releasedSetup(t);
-  // These servers run under today's agent. Under that release they had this value, which its hand-back only copies.
-  for (const host of PAIR) {
-    trial.sql(host, "alter system set wal_keep_size = '1GB'");
-    trial.sql(host, 'select pg_reload_conf()');
-    await trial.untilAnswers(host, 'show wal_keep_size', '1GB');
+  for (const [name, host] of [
+    ['b', b],
+    ['a', a],
+  ] as const) {
+    const file = (path: string) => trial.fileOf(name, path);
+    host.withdrawWith({
+      units: [`postgresql@${VERSION}-main.service`],
+      places: {
+        data: file('data'),
+        rules: file('configuration/pg_hba.conf'),
+        configuration: file('configuration'),
+        bin: BIN,
+      },
+      settings: {
+        unix_socket_directories: file('sockets'),
+        listen_addresses: '*',
+        wal_keep_size: '1024',
+      },
+    });
   }
-  for (const host of [b, a]) host.withdrawBy(t, released);
   stop();
   for (const host of [a, a, b, b]) host.take('release');
   await b.untilFollows();

@@ -1,5 +1,20 @@
-// Upgrades all hosts of a cluster of the last release, in the manual's order.
-import { LAST_RELEASE } from '../../booted/released-programs.ts';
-import { testUpgradeFrom } from './upgrade-stories.ts';
+// Upgrades a cluster of the last release host by host, in the manual's order, while a client writes.
+import {
+  cluster,
+  failOver,
+  switchOver,
+  test,
+  untilReady,
+  upgrade,
+} from './upgrade-from-release.ts';
 
-testUpgradeFrom(LAST_RELEASE);
+test('all hosts are upgraded, and no server restarts', async (t) => {
+  const { master } = await untilReady();
+  for (const host of [...cluster.koi.others(master), master]) await upgrade(t, host);
+});
+
+test('then a switchover and a failover work', async (t) => {
+  const [standby = ''] = cluster.koi.others((await untilReady()).master);
+  await switchOver(t, standby);
+  t.not(await failOver(t), standby);
+});

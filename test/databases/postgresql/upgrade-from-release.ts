@@ -4,7 +4,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { missingNamespaces } from '@koi/lib/base/needs.fixture';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import anyTest, { type ExecutionContext } from 'ava';
-import { missingRelease } from '../../booted/released-programs.ts';
+import { LAST_RELEASE, missingRelease } from '../../booted/released-programs.ts';
 import { agentProcesses } from '../../daemons/cluster/host-processes.ts';
 import { ReleasedHosts } from '../../daemons/cluster/released-hosts.ts';
 import { koiAdmin } from '../../programs/cli/koi-admin.ts';
@@ -16,13 +16,14 @@ import { testsUnderWriter } from '../common/shared-cluster.ts';
 const released = new ReleasedHosts();
 export const cluster = new DatabaseCluster(POSTGRESQL, { programsOf: released.programsOf });
 
-/** Starts the cluster on a release. Returns the function that declares tests. */
-export function testsFrom(release: string) {
-  anyTest.serial.before('install', () => released.install(HOSTS, release));
-  const test = testsUnderWriter(cluster, missingNamespaces('mount'), missingRelease(release));
-  anyTest.after.always('uninstall', () => released.remove());
-  return test;
-}
+anyTest.serial.before('install', () => released.install(HOSTS, LAST_RELEASE));
+/** Declares a test of that cluster, which starts on the last release. */
+export const test = testsUnderWriter(
+  cluster,
+  missingNamespaces('mount'),
+  missingRelease(LAST_RELEASE),
+);
+anyTest.after.always('uninstall', () => released.remove());
 
 /** Less than the wait for a dead standby, or for a failover. */
 const UPGRADE_GAP_MAX: Duration = 2_000;

@@ -3,10 +3,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
 import { ReleaseRequest } from '@koi/lib/services/server-release';
-import anyTest, { type ExecutionContext } from 'ava';
+import type { ExecutionContext } from 'ava';
 import * as v from 'valibot';
 import { RedisRelease } from '../../../services/agent/src/redis/release.ts';
 import {
@@ -15,14 +14,11 @@ import {
   socketDriverFor,
 } from '../../../services/agent/src/redis/session.ts';
 import { ReleasedFiles } from '../../../services/agent/src/release/released-files.ts';
-import { GUARDLESS_RELEASE, missingRelease } from '../../booted/released-programs.ts';
 import { freePorts } from '../../daemons/cluster/free-port.ts';
-import { LeavingHost, releasedSetup } from '../../programs/setup/leaving/leaving-host.ts';
+import { LeavingHost } from '../../programs/setup/leaving/leaving-host.ts';
 import { hosts, test } from './networked-test.ts';
-import { ask as askHost, missing, RedisFiles } from './redis-files.ts';
+import { ask as askHost, RedisFiles } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
-
-const afterRelease = skipIfMissing(anyTest.serial, missing, missingRelease(GUARDLESS_RELEASE));
 
 function unitOf(files: RedisFiles, host: string) {
   return `setpriv --reuid=redis --regid=redis --clear-groups redis-server ${files.folder}/${host}.conf`;
@@ -71,9 +67,8 @@ async function startServer(t: ExecutionContext, line = '') {
   return { files, ask, prepare, host, server, port };
 }
 
-afterRelease('a hand-back of a00140ec continues, and the password stays', async (t) => {
+test('a hand-back of a00140ec continues, and the password stays', async (t) => {
   t.timeout(300_000);
-  const released = await releasedSetup(t);
   const trial = new RedisTrial(t);
   const { files, network } = trial;
   for (const host of hosts) files.configure(host, 'appendonly no\nsave ""');
@@ -83,7 +78,10 @@ afterRelease('a hand-back of a00140ec continues, and the password stays', async 
     const settings = files.settingsOf(host, { agent: 'redis' });
     return new LeavingHost(t, { of: [trial, host], settings, start: unitOf(files, host) });
   });
-  for (const host of leaving) host.withdrawBy(t, released);
+  for (const [index, host] of leaving.entries()) {
+    const main = join(files.folder, `${hosts[index]}.conf`);
+    host.withdrawWith({ units: ['redis-server.service'], places: { main }, settings: {} });
+  }
   trial.run('a', 'demote');
   for (const host of hosts) trial.run(host, 'stop');
   for (const host of leaving)

@@ -39,7 +39,7 @@ export class TrialLeader {
   readonly #keeper: InSyncKeeper;
   readonly #replicas = new Map<string, Replicas>();
   #reports = 0;
-  #isEarlier = false;
+  #keepsSets = true;
 
   constructor(hosts: readonly string[]) {
     this.#charter = { ...foundingCharter(), runners: hosts };
@@ -99,10 +99,10 @@ export class TrialLeader {
     return members.filter((host) => !stays(host));
   }
 
-  /** A leader of a release that keeps no sets has taken over, and has dropped those that there were. */
-  set isEarlier(isEarlier: boolean) {
-    this.#isEarlier = isEarlier;
-    if (isEarlier) this.#change({ inSync: [] });
+  /** While this is false the leader has no in-sync sets, as when it has just opened a charter without any. */
+  set keepsSets(keepsSets: boolean) {
+    this.#keepsSets = keepsSets;
+    if (!keepsSets) this.#change({ inSync: [] });
   }
 
   get isSealing(): boolean {
@@ -139,7 +139,7 @@ export class TrialLeader {
       reportOf(this.#reports, { ...holds, services: [service] }),
       now,
     );
-    if (!this.#isEarlier) this.#keeper.review(now);
+    if (this.#keepsSets) this.#keeper.review(now);
   }
 
   /** A host has died. */

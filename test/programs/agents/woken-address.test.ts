@@ -188,7 +188,6 @@ test('a status keeps one announcer running, and a demotion ends it', async (t) =
   const first = master.announcer;
   t.deepEqual(master.run('status'), { code: 90, said: '' });
   t.is(master.announcer, first);
-  // The same as after a promotion by an earlier release.
   process.kill(first, 'SIGKILL');
   await until(() => !isRunning(first));
   t.deepEqual(master.run('status'), { code: 90, said: '' });

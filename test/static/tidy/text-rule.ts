@@ -15,10 +15,9 @@ export function asyncFindings(file: SourceFile): readonly Finding[] {
   });
 }
 
-/** Finds words of one database in the agent's common decisions. `earlier` knows the stored forms of all of them. */
+/** Finds words of one database in the agent's common decisions. */
 export function databaseWordFindings(file: SourceFile): readonly Finding[] {
-  if (!/^services\/agent\/src\/core\/(?!earlier\/).*(?<!\.test|\.fixture)\.ts$/.test(file.path))
-    return [];
+  if (!/^services\/agent\/src\/core\/.*(?<!\.test|\.fixture)\.ts$/.test(file.path)) return [];
   return file.text.split('\n').flatMap((text, index) => {
     const word = /\bWAL\b|\bpg_|timeline|\bslots?\b|binary log|binlog|relay log|GTID/i.exec(
       text,

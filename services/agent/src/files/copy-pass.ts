@@ -7,11 +7,11 @@ import type { Duration, WallTime } from '@koi/lib/base/time';
 import { readBootId } from '@koi/lib/loop/uptime';
 import { roomAt } from '@koi/lib/services/spare-room';
 import { syncPath } from '../io/owned-files.ts';
+import { type BeforePass, lookAtDisplaced } from './before-pass.ts';
 import type { Changes } from './core/change-log.ts';
 import type { Shared } from './core/fate.ts';
 import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
 import { type Sorting, sortDisplaced } from './displaced-files.ts';
-import { type Earlier, lookAtDisplaced } from './earlier-files.ts';
 import { changedSince } from './file-sync.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { openDirectory, shown, statusOf } from './open-directory.ts';
@@ -29,7 +29,7 @@ const LISTED = ['--checksum', '--ignore-missing-args'];
 
 export class NoRoom extends Error {}
 
-export interface Pass extends Omit<Sorting, 'directory' | 'earlier'>, Pick<Transfer, 'connect'> {
+export interface Pass extends Omit<Sorting, 'directory' | 'beforePass'>, Pick<Transfer, 'connect'> {
   readonly local: LocalDirectory;
   /** That of the cluster's files. */
   readonly token: string;
@@ -99,7 +99,7 @@ class Copy {
   readonly #overwritten = new Set<RawPath>();
   /** The files that look like the master's, but may have another content. */
   readonly #doubted: RawPath[] = [];
-  #earlier: Earlier | undefined;
+  #beforePass: BeforePass | undefined;
   readonly #parents = new Set<RawPath>();
 
   constructor(pass: Pass) {
@@ -136,7 +136,7 @@ class Copy {
       for await (const path of changedSince(doubtsSince, local.raw, local.isCopied))
         if (isAlike(path)) this.#doubted.push(path);
     const others = [...this.#overwritten, ...this.#doubted, ...changes.entries, ...changes.removed];
-    this.#earlier = await lookAtDisplaced(local, this.#removed, others, shared);
+    this.#beforePass = await lookAtDisplaced(local, this.#removed, others, shared);
   }
 
   async fetch(): Promise<void> {
@@ -199,7 +199,7 @@ class Copy {
       await this.#run(['--dry-run'], undefined, signal);
       await local.markAs(top, { token, unsyncedIn: '' });
     }
-    await sortDisplaced({ ...this.#pass, directory: local.raw, earlier: this.#earlier });
+    await sortDisplaced({ ...this.#pass, directory: local.raw, beforePass: this.#beforePass });
     if (isFull && statSync(top.path).dev === statusOf(stateDirectory)?.dev)
       await clearKept(stateDirectory, () => true);
   }

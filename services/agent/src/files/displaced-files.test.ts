@@ -123,7 +123,7 @@ test("a failed master's last mail is set aside with its whole mailbox, and its o
     ]),
   );
   const last = ['box', 'box/cur', 'box/maildirfolder', 'box/new', 'box/new/1', 'moved-in'];
-  t.deepEqual(await sort({ earlier: { files, directories, isAllGone: false } }), [
+  t.deepEqual(await sort({ beforePass: { files, directories, isAllGone: false } }), [
     ...last.map((name) => `aside-last ${name}`),
     'kept purged',
   ]);
@@ -134,8 +134,11 @@ test('a copy from a master whose clock is ahead is no write of this host', async
   put(`${backup}/page`, 'copied');
   const { mtimeMs } = statSync(`${backup}/page`);
   const files = new Map([[`${served}/page`, { changedAt: mtimeMs - 2_000, mtimeMs }]]);
-  const earlier = { files, directories: new Map(), isAllGone: false };
-  t.deepEqual(await sort({ earlier, begunAt: mtimeMs - 1_000, confirm: async () => [true] }), []);
+  const beforePass = { files, directories: new Map(), isAllGone: false };
+  t.deepEqual(
+    await sort({ beforePass, begunAt: mtimeMs - 1_000, confirm: async () => [true] }),
+    [],
+  );
 });
 
 test('the backups of several runs become one entry, unless they have the same file', async (t) => {

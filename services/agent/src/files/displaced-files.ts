@@ -15,9 +15,9 @@ import { bytesOf } from '@koi/lib/base/raw-path';
 import { NEVER, type WallTime } from '@koi/lib/base/time';
 import { LAST_WRITES, WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 import { namesIn } from '../io/owned-files.ts';
+import type { BeforePass } from './before-pass.ts';
 import { type Displaced, type Fate, fateOf, isLock, type Shared } from './core/fate.ts';
 import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
-import type { Earlier } from './earlier-files.ts';
 import { filesBelow, openDirectory, shown, statusOf } from './open-directory.ts';
 import { clearKept, mergeInto, removeIfEmpty, shelve } from './shelves.ts';
 import { openWork, sharedIn } from './work-directory.ts';
@@ -31,7 +31,7 @@ export interface Sorting {
   readonly stateDirectory: string;
   /** These and the next ones are absent if the pass was interrupted. */
   readonly shared?: Shared;
-  readonly earlier?: Earlier | undefined;
+  readonly beforePass?: BeforePass | undefined;
   /** When the pass began, and since when koi has seen each change here. */
   readonly begunAt?: WallTime;
   readonly seesAllSince?: WallTime;
@@ -55,7 +55,7 @@ export async function sortDisplaced(sorting: Sorting): Promise<void> {
     if (named)
       await sortBackup(`${work.path}/${name}`, (isOfPass && sorting.shared) || named, sorting);
   }
-  // koi 0.2.0 has said `superseded`.
+  // A work directory of koi 0.2.0 may have the suffix `superseded`.
   for (const fate of ['last', 'aside', 'kept', 'superseded']) {
     const names = namesIn(work.path).filter(
       (name) => name.startsWith('old.') && name.endsWith(`.${fate}`),
@@ -117,13 +117,13 @@ function isLater(
   path: RawPath,
   { mtimeMs, birthtimeMs }: Stats,
   { until }: Shared,
-  { earlier }: Sorting,
+  { beforePass }: Sorting,
 ): Displaced['isLater'] {
-  const changedAt = earlier?.files.get(path)?.changedAt;
+  const changedAt = beforePass?.files.get(path)?.changedAt;
   if (until === 0 || (changedAt ?? Math.max(mtimeMs, birthtimeMs)) > until) return 'yes';
-  if (hasAncestor(path, (one) => (earlier?.directories.get(one)?.ctimeMs ?? 0) > until))
+  if (hasAncestor(path, (one) => (beforePass?.directories.get(one)?.ctimeMs ?? 0) > until))
     return 'with-directory';
-  return changedAt === undefined || earlier?.isAllGone ? 'maybe' : 'no';
+  return changedAt === undefined || beforePass?.isAllGone ? 'maybe' : 'no';
 }
 
 function writerOf(
@@ -132,8 +132,8 @@ function writerOf(
   { source }: Shared,
   sorting: Sorting,
 ): Displaced['writer'] {
-  const { earlier, isForeign, begunAt = NEVER, seesAllSince = NEVER } = sorting;
-  const seen = earlier?.files.get(path);
+  const { beforePass, isForeign, begunAt = NEVER, seesAllSince = NEVER } = sorting;
+  const seen = beforePass?.files.get(path);
   // During the pass, the events of a program look like rsync's.
   if (isForeign?.(path) || Math.floor(seen?.changedAt ?? 0) > begunAt) return 'foreign';
   const isJustWritten =
@@ -151,15 +151,15 @@ function makeLike(path: RawPath, { uid, gid, mode }: Stats): void {
 }
 
 /** Adds the empty directories that lay next to the files of a tree. A maildir or a repository needs them. */
-function addEmptyDirectories(tree: string, { directory, earlier, shared }: Sorting): void {
+function addEmptyDirectories(tree: string, { directory, beforePass, shared }: Sorting): void {
   const lacksDirectory = (name: RawPath) => statusOf(`${tree}${name}`)?.isDirectory() !== true;
-  const outermostFirst = [...(earlier?.directories ?? [])].sort(
+  const outermostFirst = [...(beforePass?.directories ?? [])].sort(
     ([one], [other]) => one.length - other.length,
   );
   for (const [path, status] of outermostFirst) {
     const name = path.slice(directory.length);
     const belongs =
-      earlier?.directories.has(parentOf(path)) || status.ctimeMs > (shared?.until ?? 0);
+      beforePass?.directories.has(parentOf(path)) || status.ctimeMs > (shared?.until ?? 0);
     if (belongs && !hasAncestor(name, lacksDirectory) && !statusOf(`${tree}${name}`))
       makeLike(`${tree}${name}`, status);
   }

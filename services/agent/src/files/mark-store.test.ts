@@ -1,4 +1,4 @@
-// R2: tests that the marks of koi 0.2.0 open, and that it can open ours after a downgrade.
+// R2: tests that the marks of koi 0.2.0 open.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import test from 'ava';
@@ -24,7 +24,7 @@ const RELEASED = `{"epoch":2,"until":1799090197047,"number":9007199254740991,"co
 "/var/lib/shop/sessions/f000005"],
 "sampledAt":1799090189216}},"inherited":{"epoch":1,"until":1799090197047}}`;
 
-test('the mark of a release with samples opens, and keeps all the fields that this release needs', async (t) => {
+test('a mark with samples opens, and is stored again without them', async (t) => {
   const place = mkdtempSync(`${tmpdir()}/koi-mark-`);
   t.teardown(() => rmSync(place, { recursive: true }));
   const file = `${place}/mark`;
@@ -34,11 +34,11 @@ test('the mark of a release with samples opens, and keeps all the fields that th
   t.like(store.mark, before);
   await store.store();
   const written = JSON.parse(readFileSync(file, 'utf8'));
-  t.like(written, { ...before, adoptedAt: 0 });
+  t.like(written, before);
   for (const path of ['/var/lib/shop/files', '/var/lib/shop/sessions']) {
     const { samples: __, sampledAt: ___, ...directory } = directories[path];
     t.deepEqual(store.mark.directories[path], { ...directory, files: 5 });
-    t.like(written.directories[path], { ...directory, samples: [], sampledAt: 0 });
+    t.deepEqual(written.directories[path], { ...directory, files: 5 });
   }
   t.deepEqual(new MarkStore(file, t.fail).mark, store.mark);
 });

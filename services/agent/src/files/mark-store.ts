@@ -9,14 +9,14 @@ import type { RawPath } from './core/paths.ts';
 
 const ORIGIN = { epoch: v.number(), until: v.number() };
 
-// koi 0.2.0 has some files as samples instead of their number.
+// The marks of koi 0.2.0 name a few files in `samples`, and lack the number of files.
 const DIRECTORY = v.pipe(
   v.object({
     token: v.string(),
     identity: v.string(),
     mount: v.string(),
     files: v.optional(v.number()),
-    samples: v.array(v.string()),
+    samples: v.optional(v.array(v.string()), []),
     unsyncedIn: v.string(),
   }),
   v.transform(({ samples, files = samples.length, ...rest }) => ({ ...rest, files })),
@@ -39,15 +39,6 @@ const STORED_MARK = v.pipe(
     directories: v.record(v.string(), DIRECTORY),
   }),
 );
-
-/** Adds the fields without which koi 0.2.0 would take the mark for damaged after a downgrade. */
-function textFor(mark: Mark): string {
-  const directories = Object.entries(mark.directories).map(([path, one]) => [
-    path,
-    { ...one, samples: [], sampledAt: 0 },
-  ]);
-  return JSON.stringify({ ...mark, adoptedAt: 0, directories: Object.fromEntries(directories) });
-}
 
 export class MarkStore {
   /** It holds even if the disk does not take it (R6). */
@@ -72,7 +63,7 @@ export class MarkStore {
     this.#writing = this.#writing.then(async () => {
       try {
         mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
-        await replaceLines(this.#file, `${textFor(this.mark)}\n`);
+        await replaceLines(this.#file, `${JSON.stringify(this.mark)}\n`);
         this.failure = undefined;
       } catch (error) {
         this.failure = `koi cannot write ${this.#file}: ${messageOf(error)}`;

@@ -247,8 +247,7 @@ export class MasterFiles implements WatchListener {
 
   #offerTo(caller: Caller) {
     const { changes } = this.#log;
-    const { inherited, lineage } = this.#host.marks.mark;
-    const { epoch = 0, until = 0 } = inherited ?? {};
+    const { lineage } = this.#host.marks.mark;
     caller.offer = { number: changes.head, until: now() - changes.pendingFor(now()) };
     return {
       ...this.#changesSince(this.#numberOf(caller.request)),
@@ -263,8 +262,6 @@ export class MasterFiles implements WatchListener {
         handedOver: one.isHandedOver,
       })),
       exclude: [...this.#host.exclude],
-      inheritedEpoch: BigInt(epoch),
-      inheritedUntil: BigInt(until),
       owners: ownersNotedIn(this.#host.owners),
     };
   }

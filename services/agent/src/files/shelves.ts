@@ -76,8 +76,8 @@ export async function shelve(
 }
 
 /**
- * Deletes what koi has kept for a week, and the oldest of the rest for as long as `needsRoom`. Other names than times
- * stay. koi 0.2.0 has kept such files in `superseded`.
+ * Deletes what koi has kept for a week, and the oldest of the rest for as long as `needsRoom`. Only entries that are
+ * named after a time are deleted. `superseded` is the name of that shelf in koi 0.2.0.
  */
 export async function clearKept(
   stateDirectory: string,

@@ -45,22 +45,13 @@ interface Link {
   readonly signal: AbortSignal;
 }
 
-/** koi 0.2.0 names only one epoch, and does not know whether its files were intact. */
-function lineageIn(answer: ListChangesResponse): readonly Ancestor[] {
-  const inherited = {
-    epoch: answer.inheritedEpoch,
-    until: answer.inheritedUntil,
-    proven: false,
-    handedOver: false,
-  };
-  return (answer.lineage.length > 0 ? answer.lineage : [inherited]).map(
-    ({ epoch, until, proven, handedOver }) => ({
-      epoch: Number(epoch),
-      until: Number(until),
-      isProven: proven,
-      isHandedOver: handedOver,
-    }),
-  );
+function lineageIn({ lineage }: ListChangesResponse): readonly Ancestor[] {
+  return lineage.map(({ epoch, until, proven, handedOver }) => ({
+    epoch: Number(epoch),
+    until: Number(until),
+    isProven: proven,
+    isHandedOver: handedOver,
+  }));
 }
 
 export class StandbyFiles {
@@ -257,7 +248,7 @@ export class StandbyFiles {
 
   #sharedOf(local: LocalDirectory, isComplete: boolean, answer: ListChangesResponse): Shared {
     const { mark } = this.#host.marks;
-    if (local.mark === undefined || mark.until < answer.adoptedAt) return NOTHING_SHARED;
+    if (local.mark === undefined) return NOTHING_SHARED;
     const shared = sharedWith(mark, this.#master.epoch, lineageIn(answer));
     if (!isComplete && shared.source === 'last-master') return NOTHING_SHARED;
     if (!isComplete) return { ...NOTHING_SHARED, source: shared.source };

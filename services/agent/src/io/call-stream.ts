@@ -108,7 +108,7 @@ export class CallStream implements Call {
     return {
       ...reports,
       ...(text !== undefined && { checks: [{ ...check, text }, ...(reports.checks ?? [])] }),
-      // A koi-runner of an earlier release does not watch, and has to ask at its usual times.
+      // A koi-runner that is not watching would miss a request for a status, so it has to ask at its usual times.
       ...(rest !== undefined && this.#isWatched() && { rest }),
     };
   }

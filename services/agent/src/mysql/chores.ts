@@ -37,7 +37,7 @@ import {
 import { LoggedWrites } from './steps/logged-writes.ts';
 import { readOnlyAdminsOf, revokeReadOnlyAdmin } from './steps/read-only-admins.ts';
 import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
-import { restoreLogFormat, setVariables, wantedVariables } from './steps/variables.ts';
+import { setVariables, wantedVariables } from './steps/variables.ts';
 import { TableWatch } from './table-watch.ts';
 
 /** The interval for reading accounts and events, which are read less often than the server's status. */
@@ -135,7 +135,6 @@ export class MysqlUpkeep {
         );
     const work: ChoreWork = {
       'keeps-settings': (task) => setVariables(server, wrong, task),
-      'restores-log-format': (task) => restoreLogFormat(instance, task),
       'notes-the-pause': () => notePause(instance, pauses),
       'keeps-accounts': (task) => setAccounts(server, task),
       'only-koi-writes-to-standbys': (task) => revokeReadOnlyAdmin(instance, task),
@@ -143,7 +142,6 @@ export class MysqlUpkeep {
     };
     const due = dueChores({
       hasWrongSettings: wrong.length > 0,
-      hasEarlierLogFormat: flags.get('logFormat') === 'ROW',
       isPauseMisnoted: pauses !== isPauseNoted(instance),
       hasPassword: passwordFaultOf(instance) === undefined,
       areAccountsSound: this.#details.areAccountsSound,

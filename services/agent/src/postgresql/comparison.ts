@@ -201,7 +201,7 @@ export class PostgresComparison {
 
   /**
    * Why no comparison can be expected, if so: the primary publishes no profile, or has another major version. A primary
-   * of this release that cannot describe itself warns of that by its own check.
+   * that cannot describe itself warns of that by its own check.
    */
   get #excuse(): string | undefined {
     const [own, heard, host] = [this.#own.profile, this.#fetched, this.#present.primary];

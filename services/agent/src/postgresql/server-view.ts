@@ -1,7 +1,6 @@
 // Converts the answers of a PostgreSQL server into the form that the rules use.
 
-import { hasFixedDelay } from '../core/earlier/earlier-postgres.ts';
-import { isNamedReplica, isReadReplica, wantedDelay } from '../core/rules/read-replica.ts';
+import { isNamedReplica, isReadReplica } from '../core/rules/read-replica.ts';
 import type { Follower, Primary } from '../core/synchronous/facts/snapshot.ts';
 import { isSameFile } from '../io/owned-files.ts';
 import { confirmsTooEarly } from './core/checks.ts';
@@ -119,7 +118,7 @@ async function lackingSettingOf(
 }
 
 /**
- * Returns what this standby needs a restart for, such as "hot_standby = on" or "its delay", or undefined if its command
+ * Returns what this standby needs a restart for, such as "hot_standby = on", or undefined if its command
  * line is still right. A read replica starts with other options than a standby, and the host may have changed from one
  * to the other.
  */
@@ -128,7 +127,6 @@ export function settingNeedingRestart(instance: Instance): string | undefined {
   const started = run.commandLine;
   // A promotion with lower settings was cut short.
   if (started.get('hot_standby') === 'off') return 'hot_standby = on';
-  if (wantedDelay(invocation) > 0 && hasFixedDelay(started)) return 'its replay delay';
   if (isReadReplica(invocation) && ownSlot(instance) !== undefined)
     return 'sync_replication_slots = off';
   const lacksSlot = !isNamedReplica(invocation) && started.get('sync_replication_slots') === 'off';

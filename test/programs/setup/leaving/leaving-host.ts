@@ -1,26 +1,15 @@
 // Takes the steps of a hand-back on one host with a real server. The host has an /etc of its own. In the place of
 // systemd, a script notes its commands and starts the server: `test/booted` has the real one.
 import { spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-} from 'node:fs';
-import { rename } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { until } from '@koi/lib/base/until.fixture';
-import { HandBackAnswer, type HandBackRequest } from '@koi/lib/services/hand-back';
+import { type Findings, HandBackAnswer, type HandBackRequest } from '@koi/lib/services/hand-back';
 import type { ExecutionContext } from 'ava';
 import * as v from 'valibot';
-import { buildRelease, GUARDLESS_RELEASE } from '../../../booted/released-programs.ts';
 import { builtPrograms } from '../../../daemons/cluster/built-programs.ts';
 import type { Host, ReplicatedTrial, ServerFiles } from '../../agents/replicated-trial.ts';
-import { ROOT, type Settings } from '../../agents/trial-service.ts';
+import type { Settings } from '../../agents/trial-service.ts';
 import { HostDirectory } from '../host-directory.ts';
 
 type Step = Exclude<HandBackRequest['step'], 'list'>;
@@ -49,22 +38,6 @@ case $* in
   enable*) echo "$3" >HERE/enabled ;;
 esac
 `;
-
-/** The koi-setup of a00140ec. It is built once for all tests of this checkout. */
-export async function releasedSetup(t: ExecutionContext): Promise<string> {
-  const kept = join(ROOT, 'dist', GUARDLESS_RELEASE);
-  if (!existsSync(kept)) {
-    const [place, draft] = [mkdtempSync(join(tmpdir(), 'koi-released-')), `${kept}.${process.pid}`];
-    for (const one of [place, draft])
-      t.teardown(() => rmSync(one, { recursive: true, force: true }));
-    await buildRelease(GUARDLESS_RELEASE, place);
-    for (const part of ['agents', 'services/setup/dist', 'services/agent/dist'])
-      cpSync(join(place, part), join(draft, part), { recursive: true, verbatimSymlinks: true });
-    // Another test may have been faster.
-    await rename(draft, kept).catch((error) => existsSync(kept) || Promise.reject(error));
-  }
-  return join(kept, 'services/setup/dist/koi-setup.js');
-}
 
 export class LeavingHost extends HostDirectory {
   readonly #layout: Layout;
@@ -107,7 +80,7 @@ export class LeavingHost extends HostDirectory {
   }
 
   /** Throws with the error output if the step fails. */
-  take(step: Step, program = builtPrograms.setup): HandBackAnswer {
+  take(step: Step): HandBackAnswer {
     const {
       service = 'trial',
       keepsStandbys = true,
@@ -123,7 +96,7 @@ export class LeavingHost extends HostDirectory {
     const [command = '', ...words] = [
       ...(trial?.network.enter(host) ?? []),
       ...['unshare', '--mount', `--wd=${this.folder}`, 'sh', '-ec', script, 'sh'],
-      ...[process.execPath, program, 'hand-back-step', request],
+      ...[process.execPath, builtPrograms.setup, 'hand-back-step', request],
     ];
     const env = { PATH: `${this.folder}/bin:${process.env['PATH']}`, KOI_CONFIG: this.config };
     const { status, stdout, stderr } = spawnSync(command, words, {
@@ -136,19 +109,16 @@ export class LeavingHost extends HostDirectory {
   }
 
   /** The steps before koi stops the server. */
-  withdraw(program?: string): readonly string[] {
-    return [...this.take('note', program).notes, ...this.take('withdraw', program).notes];
+  withdraw(): readonly string[] {
+    return [...this.take('note').notes, ...this.take('withdraw').notes];
   }
 
-  /** The same by another release, whose findings have to be those of this one. */
-  withdrawBy(t: ExecutionContext, program: string): void {
-    const note = 'etc/koi/handed-back/trial/note.json';
+  /** The same, but the stored note has these findings, as if another release had begun the hand-back. */
+  withdrawWith(findings: Findings): void {
+    const file = 'etc/koi/handed-back/trial/note.json';
     this.take('note');
-    const { findings } = JSON.parse(this.textOf(note));
-    rmSync(join(this.folder, note));
-    this.withdraw(program);
-    // That release has kept the slash at the end of MySQL's data directory.
-    t.deepEqual(JSON.parse(this.textOf(note).replaceAll('/"', '"')).findings, findings);
+    this.write('.', { [file]: JSON.stringify({ ...JSON.parse(this.textOf(file)), findings }) });
+    this.take('withdraw');
   }
 
   async untilFollows(): Promise<void> {

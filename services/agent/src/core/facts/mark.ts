@@ -7,7 +7,7 @@
  * - good: they are koi's, without a known problem.
  * - diverged: they have changes that the primary does not have.
  * - rewound: these changes are removed, but the server does not follow the primary yet.
- * - outdated: they are intact, but the primary has removed the log that follows them. Earlier releases read `broken`.
+ * - outdated: they are intact, but the primary has removed the log that follows them.
  * - broken: only a new copy helps.
  */
 export type MarkState = 'none' | 'first' | 'good' | 'diverged' | 'rewound' | 'outdated' | 'broken';

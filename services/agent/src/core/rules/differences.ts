@@ -20,7 +20,7 @@ export interface Comparison {
   readonly madeAt: Instant | undefined;
   /** Why the last attempt has failed, in whole or in part. */
   readonly failure?: string | undefined;
-  /** Why the primary offers nothing to compare with, as under an earlier release. This host is not at fault. */
+  /** Why the primary offers nothing to compare with, such as another major version. This host is not at fault. */
   readonly excuse?: string | undefined;
   /** For how long the primary has been up since `madeAt`: see comparison-wait.ts. */
   readonly uncomparedFor: Duration;

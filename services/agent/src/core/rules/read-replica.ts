@@ -21,7 +21,7 @@ export function isReadReplica(invocation: Invocation): boolean {
 
 /**
  * Whether this host must not report itself as promotable: it is named as a read replica, and is not the only host in
- * sync. This applies even while it is in sync, since a leader of an earlier release knows only exit codes.
+ * sync. This applies even while it is in sync.
  */
 export function isBarredFromPromotion(invocation: Invocation): boolean {
   return isNamedReplica(invocation) && inSyncOf(invocation).members.join() !== invocation.host;

@@ -1,11 +1,11 @@
-// The text of the file DATA.koi. Its first line is the state of the data, which is all that earlier releases read. A
-// second line has their role, such as "primary 7".
+// The text of the file DATA.koi. Its first line is the state of the data. The second line has their role, such as
+// "primary 7". It is missing in files that were written before a00140ec.
 import type { Mark, MarkState } from '../facts/mark.ts';
 
 const STATES = ['first', 'good', 'diverged', 'rewound', 'outdated', 'broken'] as const;
 const ROLES = ['standby', 'primary', 'by-hand'] as const;
 
-/** Returns the word that is stored for a state. All releases store `diverged` as "astray". */
+/** Returns the word that is stored for a state. The word for `diverged` is "astray". */
 function wordOf(state: MarkState): string {
   return state === 'diverged' ? 'astray' : state;
 }

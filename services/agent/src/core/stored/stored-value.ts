@@ -1,9 +1,9 @@
 // The text that a primary stores in the cluster, such as "7012345678901234567 3 12 sync =": the identity of the
 // database, the primary's history, and the epoch in which that started.
 //
-// The electors of ef68232 kept no in-sync set, so its primaries listed the hosts instead of "=", and added the position
-// of a shutdown: "sync a b c ended=a:12:0/3000060". After an upgrade only that list shows who has all commits, so it
-// counts until the leader has a set. A first primary lists itself for the same time. With "=", ef68232 promotes nobody.
+// While the leader keeps no in-sync set, the value lists the hosts instead of "=", and that list shows who has all
+// commits. A first primary lists itself in this way. The values of ef68232 always have a list, and may end with the
+// position of a shutdown: "sync a b c ended=a:12:0/3000060".
 import type { InSync, Invocation } from '../facts/invocation.ts';
 import type { Reports } from '../facts/move.ts';
 
@@ -14,6 +14,9 @@ export interface ClusterIdentity {
   readonly history: number;
   readonly epoch: number;
 }
+
+/** Why a host declines a promotion if neither an in-sync set nor the stored value shows that it has every commit. */
+export const NO_SET_YET = 'koi does not know yet which hosts are in sync';
 
 function wordsOf(value: string): readonly string[] {
   return value.replace(/ ended=.*$/s, '').split(' ');
@@ -26,7 +29,7 @@ function wordsOf(value: string): readonly string[] {
 export function clusterIdentityIn(value: string): ClusterIdentity | undefined {
   if (value === '') return undefined;
   const [database = '', history = '', epoch = ''] = wordsOf(value);
-  // Earlier releases have stored their server's answer unchecked.
+  // A value of ef68232 or 05514e2 may have any text in the place of these numbers.
   if (!/^\d{1,15} \d{1,15}$/.test(`${history} ${epoch}`)) return { database, history: 0, epoch: 0 };
   return { database, history: Number(history), epoch: Number(epoch) };
 }

@@ -2,7 +2,6 @@
 // to the next move.
 import type { Instant } from '@koi/lib/base/time';
 import type { Decision, Decisions } from '../decisions.ts';
-import { earlierLeaderText, withoutSetSince } from '../earlier/earlier-leader.ts';
 import { callFactsOf, withOutcome } from '../facts/call-memory.ts';
 import type { Check } from '../facts/check.ts';
 import type { Invocation } from '../facts/invocation.ts';
@@ -60,23 +59,18 @@ function decide<Snapshot extends CommonSnapshot, Step extends AnyStep>(
     clusterIdentity: clusterIdentityIn(invocation.value),
     inSync: inSyncOf(invocation),
   };
-  const memory: CommonMemory = {
-    ...rememberProgress({ ...snapshot, ...context }),
-    withoutSetSince: withoutSetSince(invocation, context),
-  };
+  const memory = rememberProgress({ ...snapshot, ...context });
   const situation = { ...snapshot, ...context, memory };
   const { rule, move } = firstRule(tables[invocation.action] ?? [], situation);
   if (move.kind !== 'end' || invocation.action !== 'status') return { rule, move, memory };
-  const said = move.say ?? earlierLeaderText(situation);
-  const status = endOfStatus(situation, move, said, checksOf(situation));
-  return { rule, move: status, memory: { ...memory, said } };
+  const status = endOfStatus(situation, move, checksOf(situation));
+  return { rule, move: status, memory: { ...memory, said: move.say } };
 }
 
 /** Adds what every status reports, whichever rule has ended it. */
 function endOfStatus(
   situation: Situation,
-  { ending, reports }: End,
-  say: string | undefined,
+  { ending, say, reports }: End,
   checks: readonly Check[],
 ): End {
   const { data, repair, invocation, memory } = situation;

@@ -10,7 +10,6 @@ import {
 
 const SOUND: ChoreFacts = {
   hasWrongSettings: false,
-  hasEarlierLogFormat: false,
   isPauseMisnoted: false,
   hasPassword: true,
   areAccountsSound: true,

@@ -40,8 +40,6 @@ interface StandbyChoreFacts {
 
 export interface ChoreFacts {
   readonly hasWrongSettings: boolean;
-  /** An earlier release of koi has set binlog_format to ROW. */
-  readonly hasEarlierLogFormat: boolean;
   /** The file koi.paused disagrees with the state of the SQL thread. */
   readonly isPauseMisnoted: boolean;
   readonly hasPassword: boolean;
@@ -91,7 +89,6 @@ function ofFollower(isDue: IsDue<StandbyChoreFacts>): IsDue {
 const CHORE_RULES = {
   'keeps-settings': (facts) => facts.hasWrongSettings,
   'waits-for-nobody': ({ standby }) => standby?.waits === true,
-  'restores-log-format': (facts) => facts.hasEarlierLogFormat,
   'notes-the-pause': (facts) => facts.isPauseMisnoted,
   'keeps-accounts': (facts) => facts.hasPassword && !facts.areAccountsSound,
   'shuts-out-strangers': ofPrimary((facts) => facts.hasForeignSemiSyncReplica),

@@ -80,7 +80,7 @@ test('no other text passes as GTIDs', (t) => {
   for (const form of [MARIADB_GTIDS, MYSQL_GTIDS]) t.throws(() => form.merge(["0-1-2'; shutdown"]));
 });
 
-test('the role files of 05514e2 are read, and that release reads the first line of new ones', (t) => {
+test('role files with one line are read, and the first line keeps its form', (t) => {
   const marks = ['x standby a\n', 'x primary \n', 'x copied\n', 'x broken \n', "x' standby\n"].map(
     (text) => {
       const role = roleIn(text);

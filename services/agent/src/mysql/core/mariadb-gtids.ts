@@ -8,10 +8,7 @@ const PRIMARY_IDS = 127 * 2 ** 24;
 /** A standby's `server_id` is this number plus a digest of its host's name. */
 export const STANDBY_IDS = 126 * 2 ** 24;
 
-/**
- * The GTID domain of anchors: the letters "koi!" as a number. Positions leave it out, as releases that do not know it
- * do.
- */
+/** The GTID domain of anchors: the letters "koi!" as a number. Positions leave it out. */
 export const ANCHOR_DOMAIN = 1_802_463_521;
 
 export interface Gtid {

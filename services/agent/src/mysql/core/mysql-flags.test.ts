@@ -1,4 +1,4 @@
-// Tests that the flags of a server that an earlier release has started keep their files and texts.
+// Tests that the flags keep their files and texts, since a server keeps running through an upgrade of koi.
 import test from 'ava';
 import { FLAG_FILES, type Flags } from './mysql-flags.ts';
 
@@ -23,7 +23,6 @@ testFlag('roleChange', 'role-change', 'primary 7', { to: 'primary', epoch: 7 });
 testFlag('roleChange', 'role-change', undefined, undefined);
 testFlag('writableIn', 'writable', '7', 7);
 testFlag('writableIn', 'writable', undefined, undefined);
-testFlag('logFormat', 'log-format', 'ROW', 'ROW');
 testFlag('source', 'source', 'a 192.0.2.1 7', { host: 'a', address: '192.0.2.1', epoch: 7 });
 testFlag('source', 'source', 'b ::2 ', { host: 'b', address: '::2', epoch: undefined });
 testFlag('source', 'source', undefined, undefined);

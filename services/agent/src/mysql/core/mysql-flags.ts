@@ -1,5 +1,6 @@
-// What the agent of MariaDB and MySQL remembers until the host boots. Each flag is a file of its own, in the form of
-// earlier releases: their servers continue to run, and the kill after a lost lease removes `up` without Node.
+// What the agent of MariaDB and MySQL remembers until the host boots. Each flag is a file of its own. Names and
+// texts must not change: servers keep running through an upgrade, and the kill after a lost lease removes `up` without
+// Node.
 
 export interface Flags {
   /** koi has started the server, and has not stopped it. */
@@ -10,8 +11,6 @@ export interface Flags {
   readonly writableIn: number | undefined;
   /** The last promotion or demotion that koi has begun, until the server starts again or follows somebody. */
   readonly roleChange: { readonly to: 'primary' | 'standby'; readonly epoch: number } | undefined;
-  /** `ROW` while the server has the `binlog_format` that an earlier release of koi (a00140ec) has set. */
-  readonly logFormat: string | undefined;
   /** The host that the standby shall follow. It has an epoch if it is the master. */
   readonly source:
     | { readonly host: string; readonly address: string; readonly epoch: number | undefined }
@@ -62,7 +61,6 @@ export const FLAG_FILES: { readonly [Name in keyof Flags]: FlagFile<Flags[Name]>
     },
     textOf: (change) => change && `${change.to} ${change.epoch}`,
   },
-  logFormat: plainText('log-format'),
   source: {
     name: 'source',
     valueIn(text = '') {

@@ -1,4 +1,4 @@
-// The text of koi.role, the mark of MariaDB and MySQL. Its first line is all that earlier releases write and read,
+// The text of koi.role, the mark of MariaDB and MySQL. Its first line is the only one in the files of 05514e2,
 // such as "9d6e… standby a": the cluster's name, the role, and the host that the data have last followed.
 import type { Mark } from '../../core/facts/mark.ts';
 

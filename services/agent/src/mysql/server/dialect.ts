@@ -1,10 +1,17 @@
 // The words in which MariaDB and MySQL differ. The steps that differ are in `steps/flavor.ts`.
-import { EARLIER_STANDBY_ACCOUNT } from '../../core/earlier/earlier-mysql.ts';
 import type { GtidForm } from '../core/gtid-form.ts';
 import { MARIADB_GTIDS } from '../core/mariadb-gtids.ts';
 import { MYSQL_GTIDS } from '../core/mysql-gtids.ts';
 import { nativeHash, sha2Hash } from './password-hashes.ts';
 import { literal, type Statement } from './session.ts';
+
+/**
+ * An SQL condition that recognises MariaDB's accounts koi-HOST in the form of c33d94e. They have no options, koi's
+ * password, and only REPLICATION SLAVE.
+ */
+const STANDBY_ACCOUNT_WITHOUT_OPTIONS = `json_value(priv, '$.access') = 1 << 19
+  and json_value(priv, '$.authentication_string') = (select json_value(priv, '$.authentication_string')
+    from mysql.global_priv where host = 'localhost' and user = 'koi')`;
 
 export interface Dialect {
   readonly name: 'MariaDB' | 'MySQL';
@@ -120,7 +127,7 @@ export const MARIADB: Dialect = {
   standbyAccountOptions: `user in (select user from mysql.global_priv
     where host = '%' and user like 'koi-%' and json_value(priv, '$.access') & 1 << 19
     and (json_contains(priv, '{"password_lifetime":0,"ssl_type":0,"max_questions":0,"max_connections":0}')
-      and not json_exists(priv, '$.max_updates') or ${EARLIER_STANDBY_ACCOUNT}))`,
+      and not json_exists(priv, '$.max_updates') or ${STANDBY_ACCOUNT_WITHOUT_OPTIONS}))`,
   opensForAccounts: false,
   withoutLockWait: (query) => `set statement lock_wait_timeout = 0 for ${query}`,
   account: (name, password, rights) => [

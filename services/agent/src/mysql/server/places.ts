@@ -3,7 +3,6 @@
 import { statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
-import { PLACE_OPTIONS } from '../../core/earlier/earlier-mysql.ts';
 import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import {
@@ -17,6 +16,17 @@ import {
 import type { Dialect } from './dialect.ts';
 import { earlierLogNames } from './kept-log-name.ts';
 import type { Settings } from './settings.ts';
+
+/** The options in the first lines of the file `places`, in their order. */
+const PLACE_OPTIONS = [
+  'datadir',
+  'socket',
+  'log-error',
+  'bind-address',
+  'log-bin',
+  'relay-log',
+  'init-file',
+];
 
 /**
  * The options that follow `PLACE_OPTIONS` in the text of the places. They are read from the configuration: with --help,

@@ -2,7 +2,6 @@
 // standby.
 
 import * as v from 'valibot';
-import { EARLIER_PEER_GRANT } from '../../core/earlier/earlier-mysql.ts';
 import { type Invocation, otherMembers } from '../../core/facts/invocation.ts';
 import type { Task } from '../../io/database.ts';
 import type { Dialect } from '../server/dialect.ts';
@@ -74,7 +73,6 @@ function ownAccountStatements({ dialect, settings }: MysqlInstance): readonly St
     ...dialect.account('koi@localhost', settings.password, 'all'),
     'grant grant option on *.* to koi@localhost',
     ...dialect.account("koi@'%'", settings.password, dialect.peerRights),
-    ...(dialect.name === 'MySQL' ? [EARLIER_PEER_GRANT] : []),
   ];
 }
 

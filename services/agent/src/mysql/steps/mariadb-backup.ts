@@ -13,7 +13,6 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
-import { EARLIER_RECEIVER_WAIT } from '../../core/earlier/earlier-mysql.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
@@ -86,8 +85,6 @@ async function unpack(
   socket.setTimeout(SILENCE_MAX, () => socket.destroy());
   const timer = setInterval(() => {
     task.progress(`is copying the data from ${host}`, { done: socket.bytesRead, total: undefined });
-    // A sender need not close the connection.
-    if (existsSync(join(directory, COMPLETE))) socket.destroy();
   }, 500);
   // Whatever has ended the stream, the last file tells whether it is complete.
   await pipeline(socket, unpacker.stdin, { signal: task.signal }).catch(() => {});
@@ -258,7 +255,6 @@ export async function sendCopy(
     await unlessAborted(closed, task.signal);
     if (socket.errored)
       task.say(`cannot tell whether ${name} received the whole copy: ${messageOf(socket.errored)}`);
-    await pause(EARLIER_RECEIVER_WAIT, task.signal);
   } catch (error) {
     task.signal.throwIfAborted();
     task.say(`cannot send a copy to ${name}: ${messageOf(error)}`);

@@ -199,7 +199,6 @@ export async function launchServer(
   flags.set('received', undefined);
   flags.set('writableIn', undefined);
   flags.set('roleChange', undefined);
-  flags.set('logFormat', undefined);
   flags.set('isUnprepared', true);
   flags.set('isStarted', true);
   // The server has to read the same options as koi.

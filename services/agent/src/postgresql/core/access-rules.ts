@@ -1,6 +1,5 @@
 // koi's lines in pg_hba.conf: the role koi may connect from the hosts of the cluster, and from nowhere else. They come
 // before the host's own rules, which may admit any role.
-import { isOpenRule } from '../../core/earlier/earlier-postgres.ts';
 import type { Member } from '../../core/facts/invocation.ts';
 
 const OWN_RULE = /^host(?:ssl)? (?:all,)?replication koi (\S+) \S+ # koi: (.*)$/;
@@ -34,7 +33,12 @@ function linesOf(text: string): readonly string[] {
   return text.split('\n').map(withoutEnd);
 }
 
-/** Whether this text of pg_hba.conf has the line of an earlier release that admits the role koi from any address. */
+/** Whether a line of pg_hba.conf is koi's rule in the form of 05514e2, which admits its role from any address. */
+function isOpenRule(line: string): boolean {
+  return /^host(ssl)? all,replication koi all scram-sha-256$/.test(line);
+}
+
+/** Whether this text of pg_hba.conf still has the rule that admits the role koi from any address. */
 export function hasOpenRule(text: string): boolean {
   return linesOf(text).some(isOpenRule);
 }

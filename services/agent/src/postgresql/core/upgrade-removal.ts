@@ -140,7 +140,7 @@ export interface NextEvidence {
   readonly isOpen: boolean;
   readonly isEmpty: boolean;
   readonly system: string | undefined;
-  /** `unnoted`: the work directory of an earlier release, which has noted nothing. */
+  /** `unnoted`: the work directory exists, but has no claim. Its first format had none. */
   readonly claim: Claim | 'unnoted' | undefined;
 }
 

@@ -25,8 +25,8 @@ const KEEPALIVES =
   'keepalives_idle=5 keepalives_interval=2 keepalives_count=5 tcp_user_timeout=15000';
 
 /**
- * Quotes a path for a connection string only if necessary. A plain path stays as earlier releases have written it,
- * since a standby disconnects if its string changes.
+ * Quotes a path for a connection string only if necessary. Quoting a plain path would change the strings of running
+ * standbys, and make them disconnect.
  */
 function pathValue(path: string): string {
   return /[\s\\]/.test(path) ? quotedValue(path) : path;

@@ -199,10 +199,7 @@ export function parsePublishedProfile(text: string): v.InferOutput<typeof Publis
   return success ? output : undefined;
 }
 
-/**
- * Reads the primary's profile file in hexadecimal, as the role koi. Empty if no agent keeps the file up to date, as
- * with an earlier release.
- */
+/** Reads the primary's profile file in hexadecimal, as the role koi. Empty if no agent keeps the file up to date. */
 export const PUBLISHED: Question<string> = {
   answer: v.string(),
   text: `select to_json(coalesce(

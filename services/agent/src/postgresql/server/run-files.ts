@@ -1,10 +1,8 @@
-// What the agent remembers until the host boots. Servers, shell scripts and earlier releases read the single files by
+// What the agent remembers until the host boots. Servers and shell scripts read the single files by
 // their names, so these stay as they are. What only koi-agent reads is in one record, the flags.
 import * as v from 'valibot';
-import { FLAG_FILES, type FlagFile, flagsInFiles } from '../../core/earlier/earlier-postgres.ts';
 import { BootFiles } from '../../io/boot-files.ts';
 import { keepingLastResult } from '../../io/last-result.ts';
-import { textOf } from '../../io/owned-files.ts';
 import type { ServerSettings } from '../core/server-settings.ts';
 
 type RunFile =
@@ -93,23 +91,14 @@ const commandLineIn = keepingLastResult((text: string): ServerSettings => {
 });
 
 /** The agent's files in its run directory, which a boot removes. */
-export class RunFiles extends BootFiles<RunFile | FlagFile> {
-  /**
-   * False once an earlier release's flag files are gone. Only a downgrade brings them back, and that ends this process.
-   */
-  #mayHaveFlagFiles = true;
-
+export class RunFiles extends BootFiles<RunFile> {
   /** The settings on the command line of the server that koi has last started. */
   get commandLine(): ServerSettings {
     return commandLineIn(this.read('settings'));
   }
 
-  /** The stored flags. The files of an earlier release come first: after a downgrade they are newer than the record. */
   get flags(): Readonly<Flags> {
-    this.#mayHaveFlagFiles &&= FLAG_FILES.some((name) => this.has(name));
-    return this.#mayHaveFlagFiles
-      ? flagsInFiles((name) => textOf(this.pathOf(name)))
-      : flagsIn(this.read('flags'));
+    return flagsIn(this.read('flags'));
   }
 
   get hostSettings(): ServerSettings {
@@ -121,7 +110,6 @@ export class RunFiles extends BootFiles<RunFile | FlagFile> {
    */
   setFlags(changes: Partial<Flags>): void {
     this.write('flags', JSON.stringify({ ...this.flags, ...changes }));
-    this.remove(...FLAG_FILES);
   }
 
   /** Clears the flags about the last postmaster before a start, since the next one may get the same process id. */

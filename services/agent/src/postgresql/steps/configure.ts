@@ -3,7 +3,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import { commandLineIn, hasFixedDelay, sourceIn } from '../../core/earlier/earlier-postgres.ts';
 import { wantedDelay } from '../../core/rules/read-replica.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
@@ -12,11 +11,11 @@ import { namesIn, writtenAt } from '../../io/owned-files.ts';
 import { signalQuietly } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { runningValue, serverValue } from '../core/configuration-facts.ts';
+import { sourceIn } from '../core/followed-source.ts';
 import {
   DEFAULTS,
   DELAY,
   delaySettings,
-  FIXED,
   quoted,
   type ServerSettings,
   settingIn,
@@ -267,12 +266,7 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
   const present = run.read('postgresql.conf');
   const changing = changingSettings(instance, facts);
   const slotMax = settingIn(present, 'max_slot_wal_keep_size') ?? walMax(places.data);
-  const text = configurationText(
-    instance,
-    places,
-    slotMax,
-    `${commandLineIn(present, FIXED.keys())}${settingLines(changing)}`,
-  );
+  const text = configurationText(instance, places, slotMax, settingLines(changing));
   const names = [
     'primary_conninfo',
     ...delaySettings(wantedDelay(invocation)).keys(),
@@ -290,8 +284,7 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
   const slots = changing.get('synchronized_standby_slots');
   const isLoaded =
     serverStatus.conninfo === wantedConninfo(instance) &&
-    (hasFixedDelay(run.commandLine) ||
-      runningValue(details.configuration, DELAY) === `${wantedDelay(invocation)}`) &&
+    runningValue(details.configuration, DELAY) === `${wantedDelay(invocation)}` &&
     (slots === undefined ||
       slots === runningValue(details.configuration, 'synchronized_standby_slots'));
   const needsReload = !isLoaded && details.configuration.loads;

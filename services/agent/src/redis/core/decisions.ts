@@ -2,7 +2,6 @@
 // applies decides.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Decision, Decisions } from '../../core/decisions.ts';
-import { withoutSetSince } from '../../core/earlier/earlier-leader.ts';
 import { callFactsOf, withOutcome } from '../../core/facts/call-memory.ts';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { End } from '../../core/facts/move.ts';
@@ -66,7 +65,6 @@ export function decideRedis(
   const answer = snapshot.server.kind === 'answering' ? snapshot.server : undefined;
   const memory = {
     ...before,
-    withoutSetSince: withoutSetSince(invocation, { memory: before, now }),
     silentSince: snapshot.server.kind === 'silent' ? (before.silentSince ?? now) : undefined,
     savedAt: before.outcomes.at(-1)?.step.kind === 'save' ? now : before.savedAt,
     keyDifference: keyDifferenceOf(snapshot, before.keyDifference),
@@ -126,7 +124,6 @@ export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings,
   noMemory: {
     startedAt: 0,
     outcomes: [],
-    withoutSetSince: undefined,
     silentSince: undefined,
     savedAt: undefined,
     keyDifference: undefined,

@@ -1,9 +1,8 @@
 // `promote`: the server takes writes, unless another host has more data.
 import type { Duration } from '@koi/lib/base/time';
-import { whyNoSet } from '../../core/earlier/earlier-leader.ts';
-import { isListedInSync } from '../../core/earlier/earlier-redis.ts';
 import { lastOutcome } from '../../core/facts/call-memory.ts';
 import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
+import { NO_SET_YET } from '../../core/stored/stored-value.ts';
 import { masterReports } from './reports.ts';
 import { askDataHolders, passedOverBy, unstoredPassedOver, whyOutdated } from './restarted-data.ts';
 import {
@@ -18,6 +17,7 @@ import {
   waitWhileSilent,
 } from './situation.ts';
 import type { Answering, Unanswered } from './snapshot.ts';
+import { isListedInSync } from './value.ts';
 
 const ANSWER_MAX: Duration = 2_000;
 const PROMOTION_MAX: Duration = 5_000;
@@ -126,15 +126,15 @@ const OBJECTIONS: readonly RedisRule<Answering>[] = [
       'it has no data, and the last master had some',
   ),
   objection(
-    'earlier-leader',
+    'leader-without-sets',
     'While the leader keeps no set, a host declines unless the stored value shows that it has kept up.',
     (situation) => {
       const { invocation, clusterValue, loaded } = situation;
       return (
         needsData(situation) &&
         invocation.inSync === undefined &&
-        (loaded !== undefined || !isListedInSync(clusterValue, invocation)) &&
-        whyNoSet(situation)
+        (loaded !== undefined || !isListedInSync(clusterValue, invocation.host)) &&
+        NO_SET_YET
       );
     },
   ),

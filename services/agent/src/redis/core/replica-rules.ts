@@ -1,6 +1,5 @@
 // A replica follows the master, and tells whether it can take over.
 import type { Duration } from '@koi/lib/base/time';
-import { listedHosts } from '../../core/earlier/earlier-redis.ts';
 import { lastOutcome, outcomeOf } from '../../core/facts/call-memory.ts';
 import { adminCommand, type Master } from '../../core/facts/invocation.ts';
 import type { End } from '../../core/facts/move.ts';
@@ -18,7 +17,7 @@ import {
 } from './situation.ts';
 import { type Answering, type Info, NOBODY, type Unanswered } from './snapshot.ts';
 import type { RedisStep } from './step.ts';
-import { hasHadData } from './value.ts';
+import { hasHadData, listedHosts } from './value.ts';
 
 /** Before its promotion a master refuses replicas, which would try again only after a second. So koi waits for it. */
 const PROMOTION_WAIT: Duration = 200;
@@ -168,7 +167,7 @@ function leaveLostMaster(situation: RedisSituation<Answering>): RedisMove | unde
  */
 function standBy(situation: RedisSituation<Answering>): End {
   const { invocation, clusterValue } = situation;
-  // D10: a read replica is never ready to be promoted, so no leader of any release chooses it.
+  // D10: a read replica is never ready to be promoted, so the leader does not choose it.
   const ending = isReadReplica(invocation) ? 'live' : 'standby';
   const reports = { acceptsLoss: acceptsLoss(situation) && ending === 'standby' };
   if (!invocation.isSealing || clusterValue === undefined) return end(ending, undefined, reports);

@@ -25,7 +25,6 @@ export interface Sample {
 }
 
 export interface RedisMemory extends CallMemory<RedisOutcome> {
-  readonly withoutSetSince: Instant | undefined;
   /** When the server's present silence was first seen. */
   readonly silentSince: Instant | undefined;
   /** When koi has last made it save. */

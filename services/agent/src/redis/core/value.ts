@@ -1,6 +1,10 @@
 // The text that a master stores in the cluster, such as "7 + a b -c": its epoch; + if it has data and saves them to its
 // disk; its name; the hosts that keep up with it, and, each after a -, the known hosts that do not. "-c:500" and
-// "-:1700000000" may follow, for `passedOver` and `aloneAt`. core/earlier/earlier-redis.ts says why it has this form.
+// "-:1700000000" may follow, for `passedOver` and `aloneAt`.
+//
+// While the leader keeps no in-sync set, only this list of hosts shows who has the data.
+import type { Invocation } from '../../core/facts/invocation.ts';
+import type { Reports } from '../../core/facts/move.ts';
 import { type DiskPoint, pointIn, pointText } from './disk-data.ts';
 
 /** A host that did not answer when a master continued with the data from its disk, at this offset; -1 without data. */
@@ -85,4 +89,21 @@ export function redisValueText(value: RedisValue, members: readonly string[]): s
 /** Whether the host has had the cluster's data: the stored value lists it as master, as follower, or as behind. */
 export function hasHadData(value: RedisValue | undefined, host: string): boolean {
   return value !== undefined && [value.master, ...value.followers, ...value.behind].includes(host);
+}
+
+/** Whether the stored value lists the host as the master, or as a replica that keeps up. */
+export function isListedInSync(value: RedisValue | undefined, host: string): boolean {
+  return value !== undefined && [value.master, ...value.followers].includes(host);
+}
+
+/**
+ * Returns the stored list of hosts as a `replicas` report, or an empty object if the leader has an in-sync set. A
+ * replica that seals passes the list on to the leader in this way.
+ */
+export function listedHosts(
+  { master, followers }: Pick<RedisValue, 'master' | 'followers'>,
+  { inSync }: Pick<Invocation, 'inSync'>,
+): Pick<Reports, 'replicas'> {
+  if (inSync !== undefined) return {};
+  return { replicas: { commits: 'off', hosts: [master, ...followers] } };
 }

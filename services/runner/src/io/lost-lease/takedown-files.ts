@@ -21,7 +21,7 @@ const HELPERS = [
 /** An agent's directory, and what agents source from outside their own, in a package and in a checkout. */
 const OF_AGENT = [
   '.',
-  ...['../command', '../resident', '../earlier', '../mysql-family'],
+  ...['../command', '../resident', '../mysql-family'],
   ...['../../koi-service.sh', '../../packaging/koi-service.sh'],
 ];
 

@@ -52,8 +52,6 @@ export interface FollowingMemory {
 export interface StepOutcome extends Outcome, Findings {}
 
 export interface CommonMemory extends CallMemory<StepOutcome> {
-  /** Since when the leader has kept no in-sync set. */
-  readonly withoutSetSince: Instant | undefined;
   /** Only on a standby: the progress of its replication and of its replay. */
   readonly following: FollowingMemory | undefined;
   readonly replay: ReplayMemory | undefined;
@@ -71,7 +69,6 @@ export const NO_MEMORY: CommonMemory = {
   startedAt: 0,
   outcomes: [],
   said: undefined,
-  withoutSetSince: undefined,
   following: undefined,
   replay: undefined,
   followers: new Map(),

@@ -1,11 +1,12 @@
 // `promote`: makes the server the primary if it has every confirmed commit. Otherwise the host declines, and koi
 // chooses another one or nobody.
+
 import type { Duration } from '@koi/lib/base/time';
-import { whyNoSet } from '../../earlier/earlier-leader.ts';
 import type { Invocation, Needed } from '../../facts/invocation.ts';
 import type { End, Move } from '../../facts/move.ts';
 import { whyNotFirst } from '../../rules/first-host.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
+import { NO_SET_YET } from '../../stored/stored-value.ts';
 import {
   acceptsLoss,
   awaitsComparison,
@@ -301,7 +302,7 @@ export const ELIGIBILITY_RULES: readonly CommonRule[] = [
       if (invocation.inSync !== undefined) return undefined;
       if (inSync.commits === 'off' || acceptsLoss(situation)) return undefined;
       if (inSync.members.length <= 2 && inSync.members.includes(invocation.host)) return undefined;
-      return end('declined', whyNoSet(situation));
+      return end('declined', NO_SET_YET);
     },
   },
   {

@@ -321,7 +321,7 @@ export const STAND_BY_RULES: readonly CommonRule<Standby>[] = [
     },
   },
   {
-    // D10: it is never ready to be promoted, so no leader of any release chooses it.
+    // D10: it is never ready to be promoted, so the leader does not choose it.
     name: 'only-follow',
     about: 'A read replica reports whether it follows, and never that it can take over.',
     move: (situation) => {

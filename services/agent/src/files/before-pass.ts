@@ -10,7 +10,7 @@ import { giveWay, statusOf } from './open-directory.ts';
 /** On a standby, rsync gives a directory the master's date, which is a little older than its ctime. */
 const COPIED_WITHIN: Duration = 60_000;
 
-export interface Earlier {
+export interface BeforePass {
   /** `changedAt` is a file's ctime, or that of its SQLite log, or when a directory above it was renamed. */
   readonly files: ReadonlyMap<
     RawPath,
@@ -28,7 +28,7 @@ export async function lookAtDisplaced(
   removed: ReadonlySet<RawPath>,
   others: readonly RawPath[],
   { source }: Shared,
-): Promise<Earlier> {
+): Promise<BeforePass> {
   const renames = new Map([[local.raw, 0]]);
   function renamedAt(directory: RawPath): WallTime {
     const known = renames.get(directory);

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
-import { lookAtDisplaced } from './earlier-files.ts';
+import { lookAtDisplaced } from './before-pass.ts';
 
 test("a database is as new as its log, and a file as its directory's name", async (t) => {
   const raw = mkdtempSync(`${tmpdir()}/koi-earlier-`);
