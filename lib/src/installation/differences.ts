@@ -7,23 +7,23 @@ import { isOptional } from './unit-scope.ts';
 
 export interface PackageDifference {
   readonly name: string;
-  /** Undefined: that host lacks it. */
+  /** Each of these two is undefined if that host lacks the package. */
   readonly own: Package | undefined;
   readonly wanted: Package | undefined;
-  /** Its name for the package manager. If the host has it only for other architectures, that includes the master's. */
+  /** The name to install. It includes the master's architecture if this host has the package only for others. */
   readonly fullName: string;
 }
 
 export interface FileDifference {
-  /** `access`: its mode or its owner. `attributes`: only its ACLs or capabilities. `extra`: the master lacks it. */
+  /** `access` means its mode or owner, `attributes` its ACLs or capabilities, and `extra` that the master lacks it. */
   readonly kind: 'lacking' | 'content' | 'access' | 'attributes' | 'extra';
   /** The master's entry, or for `extra` the host's own. */
   readonly entry: Entry;
-  /** Whether it is part of a package or of a linked release of which the hosts have different versions. */
+  /** Whether it belongs to a package, or to a release of the application, whose version differs between the hosts. */
   readonly isOfOtherVersion: boolean;
 }
 
-/** Returns the packages that one host lacks, that are not in the same version, or that are unfinished on this host. */
+/** Returns the packages that are missing on one host, differ in their version, or are only half installed here. */
 export function packageDifferences(own: Manifest, master: Manifest): readonly PackageDifference[] {
   const find = ({ packages }: Manifest, name: string) => packages.find((one) => one.name === name);
   return own.scope.packages
@@ -76,7 +76,7 @@ export function fileDifferences(own: Manifest, master: Manifest): readonly FileD
     return kind === undefined || isUnused(entry) ? [] : difference(kind, entry);
   });
   const extra = [...present.values()].filter(({ path }) => !wanted.has(path));
-  // A directory without compared files is no difference: koi could not remove it, if it has other files.
+  // An extra directory counts only if it contains compared files. koi could not remove one that holds other files.
   const filled = new Set(
     extra.filter(({ kind }) => kind !== 'directory').flatMap(({ path }) => pathsTo(path)),
   );
@@ -104,7 +104,7 @@ export function pathsLostOnMaster(own: Manifest, master: Manifest): readonly str
 /** A mount point that only one of two hosts has mounted. */
 export interface MountDifference {
   readonly path: string;
-  /** `missed`: the host lacks it, and would still lack it after a takeover. `extra`: the master lacks it. */
+  /** `missed` means that the host would lack it even after a takeover, and `extra` that the master lacks it. */
   readonly kind: 'missed' | 'lacking' | 'extra';
 }
 
@@ -140,7 +140,7 @@ export function kindOfDifference(own: Entry | undefined, wanted: Entry) {
   if (own === undefined) return 'lacking';
   if (own.kind !== wanted.kind || own.content !== wanted.content) return 'content';
   if (own.access !== wanted.access) return 'access';
-  // A manifest need not have them.
+  // Attributes that are unknown on either host are not compared.
   if (own.attributes === undefined || wanted.attributes === undefined) return undefined;
   return own.attributes === wanted.attributes ? undefined : 'attributes';
 }

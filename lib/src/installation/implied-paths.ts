@@ -42,7 +42,7 @@ export function impliedPathsOf(
   return pathsImpliedBy(compared.packages.filter((name) => names.has(name)));
 }
 
-/** Adds those of the implied paths that a scope does not name. */
+/** Adds the implied paths to a scope, unless it names them already. */
 export function withImpliedPaths<Scope extends ImplyingScope>(
   scope: Scope,
   implied: ImpliedPaths,
@@ -53,7 +53,7 @@ export function withImpliedPaths<Scope extends ImplyingScope>(
   return { ...scope, paths, implied: Object.fromEntries(added) };
 }
 
-/** Whether a scope has this path only because of its packages. A host need not have it. */
+/** Whether this path is in the scope only because a package implies it. Such a path may be missing on a host. */
 export function isImplied(path: string, { implied }: ImplyingScope): boolean {
   return implied?.[path] !== undefined;
 }

@@ -10,7 +10,7 @@ const PackageNames = listOf(v.pipe(v.string(), v.regex(PACKAGE_NAME)));
 /** An absolute path with one character for each byte, or an empty text. It cannot lead out of a directory. */
 const Place = v.pipe(v.string(), v.regex(/^(\/(?!\.\.?(\/|$))[^/\0]+)*$/));
 
-/** The releases at which to look, in place of those to which these paths lead now. */
+/** For paths that are links, such as `current`: the directory to look at instead of the link's present target. */
 const Redirected = v.optional(v.record(v.string(), Place), {});
 
 export const InstallationRequest = v.variant('kind', [
@@ -41,10 +41,10 @@ export const Scopes = listOf(v.object({ service: v.string(), scope: Scope }));
 export type Scopes = v.InferOutput<typeof Scopes>;
 
 export const Location = v.object({
-  /** The path without the links above it, and without any link. Neither has to exist. */
+  /** In `at`, the links above the path are resolved. In `place`, a link at its end is too. Neither has to exist. */
   at: Place,
   place: Place,
-  /** The entries that exist on the way to both, from the top. */
+  /** The existing directories and links along both of these paths, from the root down. */
   way: listOf(Entry),
   /** A link on the way that root must not follow. */
   untrusted: v.optional(v.string()),
@@ -60,7 +60,7 @@ const CopyPart = v.object({
   changes: listOf(
     v.object({
       below: Place,
-      /** Its name in the scope. Absent: it is a missing directory above a path, or the link to a release. */
+      /** Its path in the scope. A missing parent directory and the link to a release have none. */
       path: v.optional(v.string()),
       before: v.optional(Entry),
       after: v.optional(Entry),

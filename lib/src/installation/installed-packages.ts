@@ -6,7 +6,7 @@ import type { Package } from './manifest.ts';
 
 const OUTPUT_MAX = 256 * 1_024 ** 2;
 
-/** dpkg's states of a package that is not there, and of one that works. */
+/** dpkg's states for a package that is absent, and for one that is usable. */
 const ABSENT = ['not-installed', 'config-files'];
 const WORKING = ['installed', 'triggers-awaited', 'triggers-pending'];
 
@@ -37,8 +37,8 @@ export function packageManager(): 'dpkg' | 'rpm' {
 }
 
 /**
- * Returns the output of dpkg-query or rpm in `format`, with one character for each byte. Without names it is about all
- * packages. Throws if the program fails for another reason than an unknown name.
+ * Returns the output of dpkg-query or rpm in `format`, with one character for each byte. Without names, it lists all
+ * packages. Throws if the program fails for any reason other than an unknown name.
  */
 export function queryPackages(format: string, names: readonly string[]): string {
   const [program, ...words] =
@@ -57,7 +57,7 @@ export function queryPackages(format: string, names: readonly string[]): string 
   return stdout.replaceAll(/^package \S+ is not installed\n/gm, '');
 }
 
-/** Whether a package manager is at work. The kernel lists the locks, so looking does not get in its way. */
+/** Whether a package manager is running. This reads the kernel's list of locks, and so never blocks it. */
 function isPackageManagerBusy(): boolean {
   const files = [
     ...['lock', 'lock-frontend'].map((one) => join(dpkgDirectory(), one)),
@@ -70,8 +70,8 @@ function isPackageManagerBusy(): boolean {
   });
 }
 
-/** Returns the state of one package. `all`: its lines, of which it has one for each architecture. */
-function joinCopies(all: readonly (Package & { readonly architecture: string })[]): Package[] {
+/** Merges the entries that a package has for each of its architectures into one. */
+function mergeCopies(all: readonly (Package & { readonly architecture: string })[]): Package[] {
   const [first] = all.toSorted((a, b) => a.architecture.localeCompare(b.architecture));
   if (first === undefined) return [];
   const { name, version } = first;
@@ -104,7 +104,7 @@ export function installedPackages(names: readonly string[]): readonly Package[] 
     }))
     .filter(({ state }) => !ABSENT.includes(state));
   return names
-    .flatMap((name) => joinCopies(found.filter((one) => one.name === name)))
+    .flatMap((name) => mergeCopies(found.filter((one) => one.name === name)))
     .map((one) => (one.state !== 'installed' && wasBusy ? { ...one, state: 'changing' } : one));
 }
 
@@ -125,7 +125,7 @@ export function filesOfPackages(names: readonly string[]): ReadonlyMap<string, r
   return files;
 }
 
-/** Returns a text that changes with the package database. Empty: this host has none. */
+/** Returns a text that changes whenever the package database does. It is empty if this host has none. */
 export function packageDatabaseStamp(): string {
   const files = packageManager() === 'dpkg' ? [join(dpkgDirectory(), 'status')] : RPM_DATABASES;
   return files

@@ -1,5 +1,5 @@
-// A manifest lists the packages and files that one host has for a service. It has a digest of each file, by which a
-// weak password could be guessed. So only runners and koi-setup get it, and the API shows nothing but names.
+// A manifest lists the packages and files that one host has for a service. It includes each file's digest, from which
+// a weak password could be guessed. So only runners and koi-setup receive it, and the API shows nothing but names.
 import { hash } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
 import * as v from 'valibot';
@@ -7,7 +7,7 @@ import { escapeControlCharacters } from '../base/escape-control-characters.ts';
 import { bytesOf } from '../base/raw-path.ts';
 import { Scope } from './scope.ts';
 
-/** The most files, links and directories of one service, and the most bytes in these files. */
+/** The limits for one service: the number of its files, links and directories, and their total size. */
 export const FILES_MAX = 50_000;
 export const BYTES_MAX = 2 * 1_024 ** 3;
 
@@ -20,7 +20,7 @@ const Package = v.object({
   version: v.string(),
   /** `installed`, `changing` while the package manager runs, or its word for unfinished work. */
   state: v.string(),
-  /** Those for which it is installed. `native` stands for the host's own, which may differ between hosts. */
+  /** The architectures for which it is installed. `native` stands for the host's own, whichever that is. */
   architectures: v.optional(v.array(v.string())),
 });
 
@@ -34,11 +34,11 @@ export const Entry = v.object({
   content: v.string(),
   /** The mode in octal, the owner and the group, as in "640:root:www-data". A link has no mode. */
   access: v.string(),
-  /** A digest of its ACLs and capabilities. Empty: it has none. Absent: it is a link, or they are unknown. */
+  /** A digest of its ACLs and capabilities. It is empty if there are none, and absent for a link or if unknown. */
   attributes: v.optional(v.string()),
-  /** The package in the scope that has installed it. Absent: none. */
+  /** The package in the scope that has installed it, if any. */
   package: v.optional(v.string()),
-  /** The package that owns a link's target, or this file in /etc. It counts as named. */
+  /** The package that owns a link's target, or this file in /etc. It is compared as if `same` named it. */
   supplier: v.optional(v.string()),
   /** Set for a link that leads nowhere. */
   dangles: v.optional(v.literal(true)),
@@ -60,7 +60,7 @@ const Manifest = v.object({
   targets: v.record(v.string(), v.string()),
   /** The mount points at and inside the paths that no service manages. A path is `missing` if one above it is. */
   mounts: v.optional(v.record(v.string(), MountState)),
-  /** All that the survey has met and left out. Only koi-setup gets this. */
+  /** The paths that the survey has found but not compared. Only koi-setup receives them. */
   ignored: v.optional(v.array(v.string())),
   /** A directory comes before its contents. */
   entries: v.array(Entry),
@@ -72,7 +72,7 @@ export function encodeManifest(manifest: Manifest): Buffer {
   return deflateSync(JSON.stringify(manifest));
 }
 
-/** Throws if the bytes are no manifest. */
+/** Throws if the bytes are not a valid manifest. */
 export function decodeManifest(bytes: Uint8Array): Manifest {
   const text = inflateSync(bytes, { maxOutputLength: INFLATED_BYTES_MAX }).toString();
   return v.parse(Manifest, JSON.parse(text));

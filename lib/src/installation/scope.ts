@@ -16,7 +16,7 @@ export const Scope = v.object({
   skipped: Names,
   /** The packages in `runner.differs`. They do not count even if they own a compared file. */
   skippedPackages: v.optional(Names),
-  /** What services manage. Each host looks for these inside `paths`, under whichever name they appear there. */
+  /** The paths that services manage. Each host leaves them out of `paths`, even if a link gives them another name. */
   managed: v.optional(Names),
   unitFiles: v.optional(UnitFiles),
   implied: v.optional(ImpliedPaths),
@@ -24,7 +24,7 @@ export const Scope = v.object({
 
 export type Scope = v.InferOutput<typeof Scope>;
 
-/** Takes out of a scope what this host does not compare. It has to be applied after any path has been added. */
+/** Removes what this host does not compare from a scope. Apply it again after adding a path. */
 export type Narrowing = (scope: Scope) => Scope;
 
 /** The names of files that editors, package managers and people leave behind. Most applications ignore them. */
@@ -83,7 +83,7 @@ export function withoutDifferences(
   };
 }
 
-/** Returns the advice for an administrator who does not want this path of a scope. */
+/** Returns advice on how to exclude this path from the comparison. */
 export function howToDrop(path: string, scope: Scope): string {
   if (isImplied(path, scope)) return 'list it in runner.differs';
   return isOfUnits(path, scope) ? 'correct the unit' : 'remove it from same.paths';

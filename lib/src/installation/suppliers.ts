@@ -1,5 +1,5 @@
 // Finds the suppliers of a scope: the packages that own a compared file in /etc, or the target of a compared link. They
-// count as named, since a module's configuration without the module keeps a server from starting.
+// are compared as if `same` named them, since a server cannot start with the configuration of a missing module.
 import { hash } from 'node:crypto';
 import { isWithin } from '../services/file-directories.ts';
 import { impliedPathsOf, withImpliedPaths } from './implied-paths.ts';
@@ -20,7 +20,7 @@ export interface Suppliers {
   readonly byPlace: ReadonlyMap<string, string>;
 }
 
-/** Returns the places whose owner supplies a file, the most telling one first. */
+/** Returns the paths to look up in the package database to find a file's supplier, in order of preference. */
 function placesOf({ place, stats, target }: FoundFile): readonly string[] {
   const isConfiguration = !stats.isDirectory() && isWithin(place, '/etc');
   return [...(target ? [target] : []), ...(isConfiguration ? [place] : [])];
@@ -56,14 +56,14 @@ export function supplierOf(file: FoundFile, { byPlace }: Suppliers): string | un
     .find(Boolean);
 }
 
-/** Returns those of the names that a scope neither has nor leaves out. */
+/** Returns the package names that a scope neither includes nor excludes yet. */
 function newTo({ packages, skippedPackages = [] }: Scope, names: Iterable<string>) {
   return [...new Set(names)]
     .filter((name) => !packages.includes(name) && !skippedPackages.includes(name))
     .sort();
 }
 
-/** Returns the scope with its installed suppliers, and those of all its packages that this host has. */
+/** Adds the installed suppliers to a scope. Also returns which of the scope's packages are installed. */
 export function widenScope(scope: Scope, { byPlace }: Suppliers) {
   const packages = [...installedPackages([...scope.packages, ...newTo(scope, byPlace.values())])];
   const added = newTo(

@@ -35,7 +35,7 @@ import {
   walkTree,
 } from './tree-walk.ts';
 
-/** A file's times are coarse. If it has changed this recently, it may change again without a trace in them. */
+/** Timestamps are coarse, so a file that has changed this recently can change again and keep its timestamp. */
 const SETTLES_AFTER: Duration = 2_000;
 
 const BLOCK = Buffer.allocUnsafe(256 * 1_024);
@@ -44,11 +44,11 @@ export interface Survey {
   /** The encoded manifest, and its digest. */
   readonly manifest: Uint8Array;
   readonly digest: string;
-  /** Changes with the status of any file or package. Empty: a file has changed too recently to rely on that. */
+  /** Changes whenever a file or a package does. It is empty if a file has changed too recently to rely on that. */
   readonly stamp: string;
   /** A list of `KnownFile`, encoded. */
   readonly known: Uint8Array;
-  /** The state of the users and groups, by which the ACLs in `known` were read. */
+  /** Identifies the users and groups whose names appear in the ACLs in `known`. */
   readonly accounts: string;
   readonly suppliers: Suppliers;
   readonly implied?: ImpliedPaths;
@@ -59,7 +59,7 @@ type KnownFile = readonly [status: string, content: string, attributes?: string]
 
 type KnownFiles = ReadonlyMap<string, KnownFile>;
 
-/** Returns a text that changes with a file. Nobody can set the time of its last change back. */
+/** Returns a text that changes whenever a file does. It includes the ctime, which nobody can set back. */
 function statusOf({ stats }: FoundFile): string {
   return `${stats.dev} ${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
 }
@@ -84,7 +84,7 @@ function digestOfFile(place: string): string | undefined {
   }
 }
 
-/** Returns a function that names users or groups, since their numbers differ between hosts. */
+/** Returns a function that looks up the name of a user or a group, since the numbers differ between hosts. */
 function namerOf(database: 'passwd' | 'group', numbers: readonly number[]) {
   const keys = [...new Set(numbers)].map(String);
   const { stdout } = keys.length === 0 ? { stdout: '' } : spawnSync('getent', [database, ...keys]);
@@ -160,7 +160,7 @@ function ownersOfFiles(packages: Manifest['packages']): ReadonlyMap<string, stri
 
 /**
  * Surveys a scope on this host, with the paths that its packages imply. Returns `earlier` itself if nothing has changed
- * since. Throws a `TooLargeError`, or why a file or the packages cannot be read.
+ * since. Throws a `TooLargeError`, or another error if a file or the package database cannot be read.
  */
 export function surveyInstallation(
   named: Scope,
@@ -171,7 +171,7 @@ export function surveyInstallation(
     const begunAt = Date.now();
     return surveyTree(walkTree(narrow(withImpliedPaths(named, implied))), last, begunAt);
   };
-  // Only a walk finds the suppliers. They rarely change, so a second one is rarely needed.
+  // The suppliers are known only after a walk. They seldom change, so a second walk is seldom needed.
   const assumed = earlier?.implied ?? {};
   const first = surveyWith(assumed, earlier);
   if (first === earlier) return earlier;
@@ -180,7 +180,7 @@ export function surveyInstallation(
   return { ...(deepEqual(implied, assumed) ? first : surveyWith(implied, first)), implied };
 }
 
-/** Reads the files that a walk has found. `begunAt`: when that walk began. */
+/** Reads the files of a walk that began at `begunAt`. */
 export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): Survey {
   const isSettled = ({ stats }: FoundFile) => Math.abs(stats.ctimeMs - begunAt) > SETTLES_AFTER;
   const { files, targets, mounts } = tree;

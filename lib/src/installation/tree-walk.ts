@@ -16,7 +16,7 @@ export interface FoundFile {
   readonly path: string;
   readonly place: string;
   readonly stats: Stats;
-  /** Where a link ends. Empty: it leads nowhere. Undefined: it is no link, or leads into /run or a managed path. */
+  /** A link's final target, or empty if it dangles. Undefined for other files, and for /run or a managed path. */
   readonly target?: string | undefined;
 }
 
@@ -28,7 +28,7 @@ export interface Tree {
   /** For each path of the scope that leads through a link, where it ends. */
   readonly targets: Readonly<Record<string, string>>;
   readonly mounts: Readonly<Record<string, MountState>>;
-  /** All that it has met and left out. */
+  /** The paths that the walk has found but left out. */
   readonly ignored: readonly string[];
 }
 
@@ -54,7 +54,7 @@ export function unlessGone<Result>(look: () => Result): Result | undefined {
   }
 }
 
-/** Converts a path for the system. Most are ASCII, and a buffer for each would double the time of a walk. */
+/** Converts a raw path for a system call. An ASCII path stays a string, since buffers would halve a walk's speed. */
 export function systemPath(raw: string): string | Buffer {
   return /[\x80-\xff]/.test(raw) ? bytesOf(raw) : raw;
 }
@@ -91,8 +91,8 @@ function identitiesAt(paths: readonly string[]): readonly string[] {
 }
 
 /**
- * `redirected`: the places at which to look for some paths of the scope instead. Throws a `TooLargeError`, or the
- * system's error if a directory cannot be read.
+ * Lists the files in a scope. `redirected` maps some of its paths to other directories to list instead. Throws a
+ * `TooLargeError`, or the system's error if a directory cannot be read.
  */
 export function walkTree(named: Scope, redirected: Readonly<Record<string, string>> = {}): Tree {
   const files: FoundFile[] = [];
@@ -112,7 +112,7 @@ export function walkTree(named: Scope, redirected: Readonly<Record<string, strin
   const largestIn = (measure: 'files' | 'bytes') =>
     [...sizes].sort(([, a], [, b]) => b[measure] - a[measure])[0]?.[0] ?? '';
 
-  /** Returns the status of a file that is compared. Otherwise it notes why not. */
+  /** Returns a file's status if the file is to be compared. Otherwise it records why the file is left out. */
   function admit(path: string, place: string): Stats | undefined {
     const isInner = !sizes.has(path);
     const isOthers =

@@ -72,7 +72,7 @@ function isProgram({ path, role }: ProgramWord): boolean {
   );
 }
 
-/** Returns a unit's definition and its programs, whether a package owns them or not, and where others could be. */
+/** Returns a unit's files and programs, packaged or not, and the paths at which an override could be added. */
 function candidatesOf(shown: string) {
   const property = (name: string) => propertyIn(shown, name);
   if (['not-found', 'masked'].includes(property('LoadState')))

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { isWithin } from '../services/file-directories.ts';
 import { Names } from '../services/host-inventory.ts';
 
-/** The paths that a scope has only because of the service's units. */
+/** The paths that are in a scope only because the service's units use them. */
 export const UnitFiles = v.object({
   required: Names,
   /** Where an override or a drop-in would be. If the master has none, a standby should have none either. */
@@ -45,7 +45,7 @@ export function withUnitFiles<Scope extends UnitScope>(
   };
 }
 
-/** Whether a scope has this path only because of the service's units. */
+/** Whether this path is in the scope only because the service's units use it. */
 export function isOfUnits(path: string, { unitFiles }: UnitScope): boolean {
   return [unitFiles?.required, unitFiles?.optional].some((paths) => paths?.includes(path));
 }
