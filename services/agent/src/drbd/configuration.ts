@@ -1,4 +1,4 @@
-// Writes the text of DRBD's configuration for a volume. It is the service's own, and is not in /etc/drbd.d.
+// Generates DRBD's configuration for a volume. Each service has a file of its own, outside /etc/drbd.d.
 import { createHmac } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import { quotePath } from '@koi/lib/base/quote-path';
@@ -25,8 +25,8 @@ export const NO_LINK: Link = {
 };
 
 /**
- * V5: each generation of the data has its own secret, so only a standby that has read the invitation can connect. DRBD
- * accepts any address, so the secret also depends on the names of the two hosts.
+ * V5: returns the shared secret for one generation of the data, so that only a standby that has read the invitation can
+ * connect. DRBD accepts connections from any address, so the secret also depends on the names of the two hosts.
  */
 export function secretOf(password: string, { volume, hosts }: DrbdSettings, generation: string) {
   const terms = [volume, generation, ...hosts.toSorted()].join(' ');
@@ -43,9 +43,9 @@ function quoted(text: string): string {
 }
 
 /**
- * A silent peer is dropped after two seconds, and one whose disk hangs after nine. The limits for copies let DRBD
- * use a fast link, and give way to the application. `_this_host` fits any host name: with a name that has changed
- * since, drbdadm would not run the handlers.
+ * Returns the text of the resource's configuration file. DRBD drops a silent peer after two seconds, and a peer whose
+ * disk hangs after nine. The rate limits let a resync use a fast link, but yield to the application. `_this_host`
+ * matches any host name: otherwise drbdadm would stop running the handlers if the host were renamed.
  */
 export function configurationText(
   { volume, device, minor }: DrbdSettings,

@@ -25,12 +25,13 @@ export class CopyNotes {
     return MARKS.filter((mark) => names.includes(mark));
   }
 
-  /** When the disk has failed. Empty if it has not, or if it is stale for another reason. */
+  /** The time at which the disk failed. Empty if it has not failed, even if it is stale for another reason. */
   get failedAt(): string {
     const text = textOf(`${this.folder}/stale`) ?? textOf(`${this.folder}/failed`);
     return /^[\d-]+ [\d:.]+ UTC$/m.exec(text ?? '')?.[0] ?? '';
   }
 
+  /** Creates the directory of the notes, and syncs it so that it survives a power cut. */
   async create(): Promise<void> {
     const first = mkdirSync(this.folder, { recursive: true, mode: 0o700 });
     if (first === undefined) return;
@@ -48,6 +49,7 @@ export class CopyNotes {
     await syncPath(this.folder);
   }
 
+  /** V12: compares the disk's first block with the one that was saved when the disk was last at rest. */
   compareFirstBlock(block: Buffer): FoundDisk['firstBlock'] {
     const noted = textOf(`${this.folder}/first-block`, 'latin1');
     if (noted === undefined) return 'unknown';

@@ -39,10 +39,10 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
   #resource!: Resource;
   #stamp!: StampFile;
   #survey!: OwnerSurvey;
-  /** DRBD's last answer, and the state for which it holds. */
+  /** The generation that DRBD last reported. `key` describes the state for which it is valid. */
   #generation: { readonly key: string; readonly value: Generation } | undefined;
-  /** The size of the volume when the file system was last fitted to it. */
-  #fittedBytes = 0;
+  /** The size of the volume when the file system was last resized. */
+  #resizedToBytes = 0;
   #askedAt: Instant = LONG_AGO;
 
   constructor(agent: Agent, directory: string) {
@@ -59,7 +59,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     this.#resource = new Resource(settings);
     this.#stamp = new StampFile(settings, (text) => this.#agent.log(text));
     this.#survey = new OwnerSurvey((text) => this.#agent.log(text));
-    // DRBD may stay connected for months, so its handlers must not wait for the next connection to get a correction.
+    // DRBD may stay connected for months, so the handlers' configuration is updated now, not at the next connection.
     if (this.#device !== undefined && existsSync(this.runningFile))
       this.#resource.renewConfiguration();
   }
@@ -70,7 +70,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const before = this.#device;
     if (before !== undefined && isAttached(before)) {
       const isKnown = this.#stamp.facts.last !== undefined;
-      await this.#stamp.read(await this.#knownBlock(), Math.min(timeout, isKnown ? 100 : 1_000));
+      await this.#stamp.read(await this.#stampBlock(), Math.min(timeout, isKnown ? 100 : 1_000));
     }
     const device = this.#device;
     const generation = await this.#generationOf(device, timeout);
@@ -79,7 +79,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const { volumeBytes, link } = resource;
     const hasCopy = settings.hosts.includes(this.#invocation.host);
     if (isPaired(device)) resource.notePairedSize();
-    else if (isStarted && hasCopy) this.#askForNews();
+    else if (isStarted && hasCopy) this.#requestStatus();
     const { epoch, value } = this.#invocation;
     const { current: invited = '', owners = [] } = invitationIn(value) ?? {};
     const own = mounted ? this.#survey.ownersOf(settings.directory, epoch, owners) : undefined;
@@ -105,7 +105,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       hasPassword: this.#call.password !== '',
       volumeBytes,
       hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,
-      hasVolumeGrown: mounted && volumeBytes > this.#fittedBytes,
+      hasVolumeGrown: mounted && volumeBytes > this.#resizedToBytes,
       fileSystemErrors: mounted ? resource.fileSystemErrors : 0,
       countsUsage: /^[^#]*usage-count\s+(yes|ask)/m.test(
         textOf('/etc/drbd.d/global_common.conf') ?? '',
@@ -190,7 +190,10 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     return isOurs ? device : undefined;
   }
 
-  /** The generation changes only with the device's state. A short time alone also changes the in-sync set. */
+  /**
+   * Returns the current generation of the data. While the disks are paired, it is cached until the device's state or
+   * the in-sync set changes. The set reveals a disconnection that was too short to be observed.
+   */
   async #generationOf(device: DeviceState | undefined, timeout: Duration) {
     if (device === undefined || !isAttached(device)) return undefined;
     const { connection, role, disk, peerDisk, isFrozen } = device;
@@ -207,18 +210,21 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const asking = this.#resource.generation().then(({ current, base }) => {
       this.#generation = { key, value: { current, base } };
     });
-    // The disk may fail at this moment, which the next observation shows.
+    // The query fails if the disk fails just now. The next observation will show that.
     const log = (error: unknown) => this.#agent.log(messageOf(error));
     await waitAtMost(timeout, asking.catch(log), log);
-    return this.#known(key);
+    return this.#cachedGeneration(key);
   }
 
-  #known(key: string): Generation | undefined {
+  #cachedGeneration(key: string): Generation | undefined {
     return this.#generation?.key === key ? this.#generation.value : undefined;
   }
 
-  /** The host keeps the stamp's block too, since the cluster has no value after the service was renamed. */
-  async #knownBlock(): Promise<number | undefined> {
+  /**
+   * Returns the number of the block that holds the stamp. The host keeps a copy of that number, because the cluster has
+   * no stored value after the service is renamed.
+   */
+  async #stampBlock(): Promise<number | undefined> {
     const file = `${this.#resource.notes.folder}/block`;
     const [stored, kept] = [invitationIn(this.#invocation.value)?.block, textOf(file)];
     if (stored === undefined) return kept === undefined ? undefined : Number(kept);
@@ -227,8 +233,11 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     return stored;
   }
 
-  /** Only a status brings a new invitation, and nothing else would ask for one. */
-  #askForNews(): void {
+  /**
+   * Asks koi-runner for a status, about once a second. A new invitation only arrives with a status, and nothing else
+   * would request one.
+   */
+  #requestStatus(): void {
     if (now() - this.#askedAt < 900) return;
     this.#askedAt = now();
     this.#agent.askStatus();
@@ -259,6 +268,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     if (!(await task.hasLease())) throw new Error('the lease has expired');
   }
 
+  /** Releases the volume by running the same script that does so after a lost lease. */
   async #takeDown(action: 'demote' | 'stop', task: Task): Promise<void> {
     await this.#stamp.settle(200);
     const { reason, timeLimit } = this.#invocation;
@@ -279,13 +289,13 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     if (action === 'stop') rmSync(this.runningFile, { force: true });
   }
 
-  /** A large file system takes minutes, so the work goes on after the call. */
+  /** Starts resize2fs. That takes minutes on a large file system, so it continues in the background after the call. */
   async #growFileSystem(): Promise<void> {
-    const before = this.#fittedBytes;
-    this.#fittedBytes = this.#resource.volumeBytes;
+    const before = this.#resizedToBytes;
+    this.#resizedToBytes = this.#resource.volumeBytes;
     const growing = outputOf('resize2fs', [`/dev/drbd${this.#settings.minor}`]).catch(
       (error: Error) => {
-        this.#fittedBytes = before;
+        this.#resizedToBytes = before;
         throw new Error(`cannot grow the file system: ${error.message}`);
       },
     );

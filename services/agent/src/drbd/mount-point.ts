@@ -33,7 +33,10 @@ export function objectionToMountPoint(directory: string): string | undefined {
   }
 }
 
-/** V9: not even root can create files in the empty directory, so no application starts there with no data. */
+/**
+ * V9: makes the empty mount point immutable. Not even root can then create files there, so no application starts
+ * without its data.
+ */
 export async function guardMountPoint(directory: string): Promise<void> {
   await outputOf('chattr', ['+i', directory]).catch((error: Error) => {
     throw new Error(
@@ -53,7 +56,7 @@ export async function mount(minor: number, directory: string): Promise<void> {
   ]);
 }
 
-/** Ends an `fsfreeze`. Usually there is none, and the command then fails. */
+/** Undoes an `fsfreeze`. The command fails if the file system is not frozen, which is the usual case. */
 export async function thaw(directory: string): Promise<void> {
   await runProgram('fsfreeze', ['--unfreeze', directory]);
 }

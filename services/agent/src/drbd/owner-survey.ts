@@ -1,4 +1,5 @@
-// V11: finds the owners of the volume's files on the master, and their numbers on a standby. No call waits for either.
+// V11: finds out who owns the volume's files on the master, and whether those owners have the same IDs on a standby.
+// Both checks run in the background.
 import { messageOf } from '@koi/lib/base/caught-error';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { outputOf, runProgram } from '../io/programs.ts';
@@ -7,21 +8,21 @@ import { type Owner, ownersOnMaster, ownerText } from './core/owners.ts';
 
 const LOOKS_EVERY: Duration = 60_000;
 
-/** An administrator may be repairing the numbers right now. */
+/** The shorter interval while IDs differ, since an administrator may be correcting them right now. */
 const LOOKS_AGAIN_AFTER: Duration = 5_000;
 
-/** The top of the tree is enough, since an application has only a few users. */
+/** Lists the owners in the top two levels of the tree. That is enough, since an application has only a few users. */
 const LIST_OWNERS = String.raw`find "$1" -xdev -maxdepth 2 -printf 'passwd:%u:%U group:%g:%G\n' |
   head -n 2000 | sort -u`;
 
-/** The last result of a question that is asked again from time to time, in the background. */
-class Repeated<Result> {
+/** Repeats a query in the background from time to time, and keeps its last result. */
+class RepeatedQuery<Result> {
   result: Result | undefined;
   #key = '';
   #askedAt: Instant = LONG_AGO;
   #isAsking = false;
 
-  /** Asks at once if `key` has changed. `ask` must not reject. */
+  /** Starts the query if `pause` has passed, or at once if `key` has changed. `ask` must not reject. */
   refresh(key: string, pause: Duration, ask: () => Promise<Result | undefined>): void {
     if (this.#isAsking || (key === this.#key && now() - this.#askedAt < pause)) return;
     [this.#key, this.#askedAt, this.#isAsking] = [key, now(), true];
@@ -31,7 +32,7 @@ class Repeated<Result> {
   }
 }
 
-/** Returns the owners that this host knows under another number, and those that it does not know. */
+/** Returns the owners that have a different ID on this host, and those that do not exist here. */
 async function compareWithHost(owners: readonly Owner[]) {
   const [renumbered, unknown]: [Owner[], Owner[]] = [[], []];
   for (const owner of owners) {
@@ -44,8 +45,8 @@ async function compareWithHost(owners: readonly Owner[]) {
 
 export class OwnerSurvey {
   readonly #log: (text: string) => void;
-  readonly #owners = new Repeated<ReturnType<typeof ownersOnMaster>>();
-  readonly #strangers = new Repeated<readonly Owner[]>();
+  readonly #owners = new RepeatedQuery<ReturnType<typeof ownersOnMaster>>();
+  readonly #strangers = new RepeatedQuery<readonly Owner[]>();
   #epoch = 0;
 
   constructor(log: (text: string) => void) {
@@ -69,7 +70,7 @@ export class OwnerSurvey {
     return this.#owners.result;
   }
 
-  /** Returns the master's owners that have another number on this host, or none. */
+  /** Returns those of the master's owners that are missing on this host, or have a different ID here. */
   strangersAmong(owners: readonly Owner[]): readonly Owner[] {
     const pause = this.#strangers.result?.length ? LOOKS_AGAIN_AFTER : LOOKS_EVERY;
     this.#strangers.refresh(owners.map(ownerText).join(), pause, async () => {

@@ -1,4 +1,5 @@
-// A volume's resource in the kernel, and its metadata on this host's disk. Every command of DRBD's tools is here.
+// Controls a volume's resource in the kernel, and its metadata on this host's disk. The agent runs DRBD's tools only
+// from this file.
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { ESTABLISHED, parseSocketRow } from '@koi/lib/base/tcp-socket';
 import {
@@ -19,14 +20,14 @@ import { readBlock } from './stamp-file.ts';
 
 const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
-/** The offsets in the first block of an ext4, and the feature that it has while it is mounted. */
+/** Two offsets in the first block of an ext4 file system, and the feature flag that is set while it is mounted. */
 const EXT4 = { features: 0x460, uuid: 0x468, needsRecovery: 0x4 };
 
-/** The argument of `set-gi` that changes only one flag, by which DRBD counts all blocks as changed. */
+/** An argument for `set-gi` that sets only the flag that makes DRBD treat all blocks as changed. */
 const FULL_SYNC = '::::::::1';
 
 export class Resource {
-  /** Has the configuration and notes for the scripts, until the host boots. */
+  /** The directory with DRBD's configuration and the notes for the scripts. A reboot removes it. */
   readonly place: string;
   readonly notes: CopyNotes;
   readonly #settings: DrbdSettings;
@@ -81,8 +82,11 @@ export class Resource {
     return generationIn(await outputOf('drbdsetup', ['get-gi', `${this.#settings.minor}`]));
   }
 
-  /** Attaches the disk. `isAnew`: DRBD forgets what is on it, and so compares and copies all blocks. */
-  async attach(isAnew: boolean): Promise<void> {
+  /**
+   * Attaches the disk. With `needsFullCopy`, DRBD first forgets the disk's history, so it will compare and copy all
+   * blocks.
+   */
+  async attach(needsFullCopy: boolean): Promise<void> {
     await this.#loadModule();
     const { device, isOurs } = this.look();
     if (device !== undefined && !isOurs)
@@ -97,10 +101,10 @@ export class Resource {
     await notes.create();
     mkdirSync(this.place, { recursive: true, mode: 0o700 });
     await this.#requireOwnDisk();
-    if (isAnew) await this.#metadata('set-gi', `${JUST_CREATED}:0:0:0:0:0:0:0`);
+    if (needsFullCopy) await this.#drbdmeta('set-gi', `${JUST_CREATED}:0:0:0:0:0:0:0`);
     await notes.change(marksFor(await this.#examine(), notes.marks));
     if (notes.marks.includes('copy-all')) {
-      await this.#metadata('set-gi', FULL_SYNC);
+      await this.#drbdmeta('set-gi', FULL_SYNC);
       await notes.change({ 'copy-all': false });
     }
     for (const name of ['cut-off', 'paired-sectors'])
@@ -109,7 +113,7 @@ export class Resource {
     this.#note('sectors', `${this.#deviceSectors}`);
     this.#note('volume', this.#identity);
     this.#configure(NO_LINK);
-    for (const command of ['new-resource', 'new-minor', 'attach']) await this.#administer(command);
+    for (const command of ['new-resource', 'new-minor', 'attach']) await this.#drbdadm(command);
   }
 
   /** Writes the configuration of an attached resource again. The kernel's calls of the handlers read it. */
@@ -117,7 +121,7 @@ export class Resource {
     this.#configure(this.link);
   }
 
-  /** V12: notes how the disk looks while nothing writes to it. */
+  /** V12: saves the disk's first block. Call this only while nothing writes to the disk. */
   async noteRest(): Promise<void> {
     await this.notes.noteFirstBlock(await readBlock(this.#settings.device, 0));
   }
@@ -130,34 +134,44 @@ export class Resource {
 
   async connect(link: Link): Promise<void> {
     this.#configure(link);
-    await this.#administer('connect');
+    await this.#drbdadm('connect');
   }
 
-  /** Only a forced disconnection leaves a primary frozen. After an orderly one it would write alone without asking. */
+  /**
+   * Disconnects from the peer by force, which leaves a primary frozen. After an orderly disconnection it would go on
+   * writing alone without asking.
+   */
   async disconnect(): Promise<void> {
     const addresses = readFileSync(`${this.place}/addresses`, 'utf8').trim().split(' ');
     await outputOf('drbdsetup', ['disconnect', ...addresses, '--force']);
   }
 
-  /** A disk that DRBD does not count as current needs force. The rules promote one only after an accepted loss. */
+  /**
+   * Makes this host the primary. A disk that DRBD does not consider up to date needs `isForced`, which the rules set
+   * only after an accepted loss.
+   */
   async becomePrimary(isForced: boolean): Promise<void> {
     const force = isForced ? ['--force'] : [];
     await outputOf('drbdsetup', ['primary', `${this.#settings.minor}`, ...force]);
-    // From now on this disk is the original, whatever has happened to it.
+    // From now on this disk is the authoritative copy, whatever happened to it before.
     const doubts = (['touched', 'failed', 'was-standby'] as const).filter((mark) =>
       this.notes.marks.includes(mark),
     );
     await this.notes.change(Object.fromEntries(doubts.map((mark) => [mark, false])));
   }
 
+  /** Starts an online comparison of both disks. */
   async compare(): Promise<void> {
     await outputOf('drbdsetup', ['verify', `${this.#settings.minor}`, '--start=0']);
   }
 
-  /** DRBD copies the new blocks although they hold nothing yet, or the next comparison would find them different. */
+  /**
+   * Grows the volume to the size of its device. DRBD copies the new blocks although they are still unused, because the
+   * next comparison would otherwise find that they differ.
+   */
   async grow(): Promise<void> {
     const sectors = this.#deviceSectors;
-    await this.#administer('resize');
+    await this.#drbdadm('resize');
     this.#note('sectors', `${sectors}`);
   }
 
@@ -196,7 +210,7 @@ export class Resource {
       throw new Error(
         `${device} is missing, or is not a block device: activate or replace the disk. ${renamed}`,
       );
-    // A disk that fails must not pass for a blank one.
+    // A disk that cannot be read must not be mistaken for a blank one.
     const first = await readBlock(device, 0).catch((error: Error) => {
       throw new Error(
         `${device} cannot be read (${error.message}): check the kernel log, and repair the disk`,
@@ -206,33 +220,37 @@ export class Resource {
     if (await this.#hasLabelAtOldEnd()) {
       // V12: before drbd-utils 9.35, this move loses the list of the changed blocks.
       await this.notes.change({ 'copy-all': true });
-      await this.#metadata('check-resize');
+      await this.#drbdmeta('check-resize');
     }
-    const label = await this.#metadata('read-dev-uuid').catch((error: Error) => {
+    const label = await this.#drbdmeta('read-dev-uuid').catch((error: Error) => {
       throw new Error(`${device} has no usable DRBD metadata (${error.message}). ${remedy}`);
     });
     if (label.trim() !== labelOf(volume))
       throw new Error(`${device} belongs to another volume, so koi leaves it alone. ${remedy}`);
     const uuid = first.toString('hex', EXT4.uuid, EXT4.uuid + 16);
-    const isWhole = /^(\w{16}:){4}1/m.test(await this.#metadata('get-gi'));
-    if (isWhole && uuid !== volume.replaceAll('-', ''))
+    const isComplete = /^(\w{16}:){4}1/m.test(await this.#drbdmeta('get-gi'));
+    if (isComplete && uuid !== volume.replaceAll('-', ''))
       throw new Error(
         `${device} contains a file system other than ${volume}, so koi leaves it alone`,
       );
-    // This notes the device's size.
-    await this.#metadata('check-resize');
+    // This makes DRBD's tools record the device's present size.
+    await this.#drbdmeta('check-resize');
   }
 
+  /** Reads what the metadata and the first block of the detached disk say about its last use. */
   async #examine(): Promise<FoundDisk> {
     const block = await readBlock(this.#settings.device, 0);
     return {
-      ...generationIn(await this.#metadata('get-gi')),
+      ...generationIn(await this.#drbdmeta('get-gi')),
       firstBlock: this.notes.compareFirstBlock(block),
       isUnmounted: (block.readUInt32LE(EXT4.features) & EXT4.needsRecovery) === 0,
     };
   }
 
-  /** A device that has grown while it was detached still has its metadata at the end that DRBD's tools have noted. */
+  /**
+   * Whether the volume's metadata are still at the old end of the device, as recorded by DRBD's tools. That happens if
+   * the device has grown while it was detached.
+   */
   async #hasLabelAtOldEnd(): Promise<boolean> {
     const { minor, device, volume } = this.#settings;
     const noted = Number.parseInt(textOf(`/var/lib/drbd/drbd-minor-${minor}.lkbd`) ?? '', 10);
@@ -241,12 +259,12 @@ export class Resource {
     return superblock.toString('hex', 40, 48).toUpperCase() === labelOf(volume);
   }
 
-  #metadata(...command: readonly string[]): Promise<string> {
+  #drbdmeta(...command: readonly string[]): Promise<string> {
     const { minor, device } = this.#settings;
     return outputOf('drbdmeta', metadataWords(minor, device, ...command));
   }
 
-  #administer(command: string): Promise<string> {
+  #drbdadm(command: string): Promise<string> {
     return outputOf('drbdadm', ['-c', `${this.place}/resource.conf`, command, this.#name]);
   }
 

@@ -1,4 +1,5 @@
-// The stamp (V4): the master writes it as a file of the volume, and both hosts read its block from their own disks.
+// V4: reads and writes the stamp, a counter that shows how recent a disk is. The master writes it to a file on the
+// volume, and each host reads that file's block directly from its own disk.
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open, stat } from 'node:fs/promises';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
@@ -17,8 +18,8 @@ const { O_CREAT, O_DIRECT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constant
 const allocateAligned: (size: number, alignment: number) => Buffer = Buffer.allocUnsafeSlow;
 
 /**
- * Reads a block of a device past the page cache, which DRBD's writes bypass. The block is on the disk when this
- * resolves, and not only in the disk's cache.
+ * Reads a block directly from a device, since the page cache does not see DRBD's writes. It also flushes the disk's
+ * cache, so the block that it returns will survive a power cut.
  */
 export async function readBlock(path: string, block: number): Promise<Buffer> {
   await using device = await open(path, O_RDONLY | O_DIRECT);
@@ -46,7 +47,7 @@ export class StampFile {
   #readFailure: string | undefined;
   #reading: { readonly since: Instant; readonly done: Promise<void> } | undefined;
   #writing: Promise<void> | undefined;
-  /** Rises whenever what is under way no longer counts. */
+  /** Incremented by `forget`, so that the results of reads and writes that began before are ignored. */
   #round = 0;
 
   constructor(place: StampPlace, log: (text: string) => void) {
@@ -57,7 +58,7 @@ export class StampFile {
   get facts(): StampFacts {
     return {
       last: this.#last,
-      readsFor: now() - (this.#reading?.since ?? now()),
+      readPendingFor: now() - (this.#reading?.since ?? now()),
       block: this.#block,
       isWriting: this.#writing !== undefined,
       failure: this.#failure,
@@ -65,14 +66,17 @@ export class StampFile {
     };
   }
 
-  /** Forgets everything, since the disk or its role changes. */
+  /** Forgets what is known about the stamp. Call this when the disk or its role changes. */
   forget(): void {
     this.#round += 1;
     [this.#last, this.#block, this.#failure] = [undefined, undefined, undefined];
     this.#written = NO_STAMP;
   }
 
-  /** Reads the stamp from this host's disk, and waits for that for `limit` at most. `known`: its last known block. */
+  /**
+   * Reads the stamp from this host's disk, and waits no longer than `limit`. `known` is the block in which the stamp
+   * was last seen.
+   */
   async read(known: number | undefined, limit: Duration): Promise<void> {
     this.#reading ??= {
       since: now(),
@@ -102,6 +106,7 @@ export class StampFile {
     });
   }
 
+  /** Increments the stamp, and checks that its file still occupies the same block. */
   raise(epoch: number): Promise<void> {
     return this.#write(async () => {
       const block = this.#block ?? 0;
@@ -139,7 +144,10 @@ export class StampFile {
     if (found.count >= this.#written.count) this.#last = found;
   }
 
-  /** A write may wait for a frozen volume, so no call waits for it long. `work` returns the stamp's block. */
+  /**
+   * Runs `work`, which returns the stamp's block, unless another write is under way. A write hangs while the volume is
+   * frozen, so this waits only briefly.
+   */
   #write(work: () => Promise<number | undefined>): Promise<void> {
     const round = this.#round;
     const note = (block: number | undefined, failure?: string) => {
@@ -153,7 +161,10 @@ export class StampFile {
     return this.settle(200);
   }
 
-  /** The application may own the directory, and so choose where this path leads. */
+  /**
+   * Opens the stamp's file, and makes sure that it is an ordinary file on the volume. The application may own the
+   * directory, and could redirect the path.
+   */
   async #open(flags: number): Promise<FileHandle> {
     const { rdev } = await stat(`/dev/drbd${this.#place.minor}`);
     await using folder = await open(this.#folder, O_RDONLY | O_NOFOLLOW | constants.O_DIRECTORY);

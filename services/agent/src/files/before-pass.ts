@@ -1,4 +1,5 @@
-// R5: looks at the files that a pass is about to displace. Moving them renews their ctime, which no program can set.
+// R5: records the state of the files that a pass is about to displace. Their ctime shows reliably when they last
+// changed, since no program can set it, but moving them resets it.
 import type { Stats } from 'node:fs';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Shared } from './core/fate.ts';
@@ -22,7 +23,10 @@ export interface BeforePass {
   readonly isAllGone: boolean;
 }
 
-/** `removed`: what a comparison has found to remove. `others`: all other paths that the pass may change. */
+/**
+ * Returns the state of the paths that the pass may displace. A comparison has found that those in `removed` have to go,
+ * and `others` are all other paths that the pass may change.
+ */
 export async function lookAtDisplaced(
   local: Pick<LocalDirectory, 'raw' | 'hasFile'>,
   removed: ReadonlySet<RawPath>,
@@ -49,7 +53,8 @@ export async function lookAtDisplaced(
     if (!status.isDirectory()) files.set(path, { changedAt, mtimeMs: status.mtimeMs });
     else if (removed.has(path)) directories.set(path, status);
   }
-  // A log is useless without the very version of its database.
+  // A SQLite log is useless without the exact version of its database, so the database counts as changed whenever its
+  // log is.
   for (const [path, { changedAt }] of files) {
     const database = files.get(path.replace(/-(wal|journal)$/, ''));
     if (database !== undefined) database.changedAt = Math.max(database.changedAt, changedAt);

@@ -1,5 +1,5 @@
-// Brings the directories of a standby up to date with one answer of the master. No file goes from any of them before
-// all new names have arrived, since it may have moved.
+// Performs one pass: brings a standby's directories up to date with one answer from the master. All new files are
+// fetched before any file is removed, since a file may have moved from one directory to another.
 import { mkdirSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { bytesOf } from '@koi/lib/base/raw-path';
@@ -21,31 +21,34 @@ import { backupIn, closeWork, prepareWork } from './work-directory.ts';
 
 const CHECKS_ROOM_EVERY: Duration = 50;
 
-/** On a full disk, larger files are still replaced by versions up to this size, as when a log was truncated. */
+/**
+ * Even on a full disk, a large file is replaced if its new version is no larger than this, as when a log was truncated.
+ */
 const SMALL_BYTES = 2 ** 20;
 
-/** A changed file may have its old size and date. */
+/** rsync's options for the files that the master has listed. A changed file may still have its old size and date. */
 const LISTED = ['--checksum', '--ignore-missing-args'];
 
 export class NoRoom extends Error {}
 
 export interface Pass extends Omit<Sorting, 'directory' | 'beforePass'>, Pick<Transfer, 'connect'> {
   readonly local: LocalDirectory;
-  /** That of the cluster's files. */
+  /** The token that the cluster has stored for this directory. */
   readonly token: string;
   readonly changes: Changes;
-  /** Whether it also compares all files, by their sizes and dates. */
+  /** Whether the pass also compares all files by size and date. */
   readonly comparesAll: boolean;
   readonly shared: Shared;
-  /** It compares the files that have changed here after this time by their contents. Absent: none. */
+  /** Files that have changed on this host after this time are compared by their contents. If it is absent, none are. */
   readonly doubtsSince?: WallTime;
-  /** Gets each path that the pass changes. */
+  /** Called for each path that the pass changes. */
   onWritten(path: RawPath): void;
 }
 
 /**
- * R4: the files are on the disk when this returns no errors. A failure of one directory holds up no other one's new
- * files. `meanwhile` runs next to the removals, which can take minutes, and has to end soon after its signal.
+ * Runs the passes, and returns their errors. If there are none, the files have been synced to disk (R4). A failure in
+ * one directory does not keep the others from getting their new files. `meanwhile` runs during the removals, which can
+ * take minutes, and must end soon after its signal is aborted.
  */
 export async function copyDirectories(
   passes: readonly Pass[],
@@ -72,15 +75,18 @@ export async function copyDirectories(
   const fetching =
     errors.length === 0 && meanwhile(ended.signal).catch((error) => errors.push(error));
   if (errors.length === 0 || isFull) await forEach(begun, (copy) => copy.remove(isFull));
-  const isWhole = errors.length === 0;
-  await forEach(begun, (copy) => copy.end(isWhole, isFull));
+  const hasSucceeded = errors.length === 0;
+  await forEach(begun, (copy) => copy.end(hasSucceeded, isFull));
   ended.abort();
   await fetching;
   for (const { local } of passes) await closeWork(local.raw).catch((error) => errors.push(error));
   return errors;
 }
 
-/** Only fetches the listed files. The next whole pass lists them again, and sorts what they have displaced. */
+/**
+ * Fetches the listed files, and removes nothing. The next full pass lists them again, and deals with the files that
+ * they have displaced.
+ */
 export async function fetchEntries(passes: readonly Pass[]): Promise<void> {
   for (const pass of passes) {
     pass.local.isBeingWritten = true;
@@ -92,12 +98,12 @@ export async function fetchEntries(passes: readonly Pass[]): Promise<void> {
 class Copy {
   readonly #pass: Pass;
   #isFirst = false;
-  /** The options and paths of the runs that compare a tree. */
+  /** The options and paths for each run of rsync that compares a tree. */
   #trees: readonly (readonly [options: readonly string[], paths?: readonly RawPath[]])[] = [];
-  /** What the comparisons have found to remove, and to overwrite. */
+  /** The paths that have to be removed or overwritten, according to the comparisons. */
   readonly #removed = new Set<RawPath>();
   readonly #overwritten = new Set<RawPath>();
-  /** The files that look like the master's, but may have another content. */
+  /** The files that have the same size and date as the master's, but may have different contents. */
   readonly #doubted: RawPath[] = [];
   #beforePass: BeforePass | undefined;
   readonly #parents = new Set<RawPath>();
@@ -106,7 +112,9 @@ class Copy {
     this.#pass = pass;
   }
 
-  /** Finds out what has to go. Whatever has moved before that is under its new name when `fetch` looks. */
+  /**
+   * Finds the files to remove, in a dry run. If one of them was only moved, `fetch` will find it under its new name.
+   */
   async begin(): Promise<void> {
     const { local, token, changes, comparesAll, shared, doubtsSince, signal } = this.#pass;
     signal.throwIfAborted();
@@ -130,11 +138,11 @@ class Copy {
         (path, isRemoved) =>
           local.isCopied(path) && (isRemoved ? this.#removed : this.#overwritten).add(path),
       );
-    const isAlike = (path: RawPath) =>
+    const looksUnchanged = (path: RawPath) =>
       !this.#removed.has(path) && !this.#overwritten.has(path) && statusOf(path)?.isFile();
     if (doubtsSince !== undefined)
       for await (const path of changedSince(doubtsSince, local.raw, local.isCopied))
-        if (isAlike(path)) this.#doubted.push(path);
+        if (looksUnchanged(path)) this.#doubted.push(path);
     const others = [...this.#overwritten, ...this.#doubted, ...changes.entries, ...changes.removed];
     this.#beforePass = await lookAtDisplaced(local, this.#removed, others, shared);
   }
@@ -160,9 +168,13 @@ class Copy {
     if (!this.#isFirst) await this.#change(LISTED, changes.entries, guarded);
     for (const [options, paths] of this.#trees)
       await this.#change([...options, '--recursive'], paths, guarded);
-    await this.#change(LISTED, inDirectories(this.#doubted), guarded);
+    await this.#change(LISTED, withExistingParent(this.#doubted), guarded);
   }
 
+  /**
+   * Removes the files that the master no longer has. On a full disk it also replaces large files that have become
+   * small.
+   */
   async remove(isFull: boolean): Promise<void> {
     const { changes, signal } = this.#pass;
     const removed = new Set([...changes.removed, ...this.#removed]);
@@ -175,16 +187,16 @@ class Copy {
     const limit = isFull ? [`--max-size=${SMALL_BYTES}`] : [];
     await this.#change(
       ['--delete-missing-args', ...limit],
-      inDirectories([...paths, ...large]),
+      withExistingParent([...paths, ...large]),
       signal,
     );
-    // The master may just have made a directory of the same name, which lacks the files of this one.
+    // The master may just have created a new directory with the same name, which lacks the files of the old one.
     const rest = [...this.#removed].filter((path) => removed.has(parentOf(path)));
-    await this.#change(['--delete-missing-args', ...limit], inDirectories(rest), signal);
+    await this.#change(['--delete-missing-args', ...limit], withExistingParent(rest), signal);
   }
 
-  /** Syncs the copies, and only then sorts what they have displaced. `isWhole`: the pass has had no error. */
-  async end(isWhole: boolean, isFull: boolean): Promise<void> {
+  /** Syncs the new copies to disk, and only then deals with the files that they have displaced. */
+  async end(hasSucceeded: boolean, isFull: boolean): Promise<void> {
     const { local, token, stateDirectory, signal } = this.#pass;
     signal.throwIfAborted();
     using top = local.open();
@@ -194,7 +206,7 @@ class Copy {
       using open = openDirectory(parent);
       if (open !== undefined) await syncPath(open.path);
     }
-    if (this.#isFirst && isWhole) {
+    if (this.#isFirst && hasSucceeded) {
       // The master refuses this if it has lost its files meanwhile.
       await this.#run(['--dry-run'], undefined, signal);
       await local.markAs(top, { token, unsyncedIn: '' });
@@ -204,6 +216,7 @@ class Copy {
       await clearKept(stateDirectory, () => true);
   }
 
+  /** Runs rsync so that it moves each file that it removes or overwrites into a backup. */
   async #change(
     options: readonly string[],
     paths: readonly RawPath[] | undefined,
@@ -232,7 +245,7 @@ class Copy {
     const { local, connect } = this.#pass;
     if (paths?.length === 0) return;
     using directory = local.open();
-    // Excluded files outlast the removal of their directory, but give way if a file or a link needs its name.
+    // Excluded files survive the removal of their directory, unless a file or a link replaces that directory.
     const rule = own.includes('--delete-missing-args') ? '-' : '-p';
     const options = [
       ...own,
@@ -247,14 +260,18 @@ class Copy {
   }
 }
 
-/** Leaves out the paths whose directory has gone, or has become a link. rsync would make that a directory again. */
-function inDirectories(paths: readonly RawPath[]): readonly RawPath[] {
+/**
+ * Leaves out the paths whose parent directory is gone or has become a link, since rsync would create that directory
+ * again.
+ */
+function withExistingParent(paths: readonly RawPath[]): readonly RawPath[] {
   return [...Map.groupBy(paths, parentOf)].flatMap(([parent, children]) => {
     using open = openDirectory(parent);
     return open === undefined ? [] : children;
   });
 }
 
+/** Creates the directory if it is missing. Throws if koi must not or cannot copy to it. */
 async function provideDirectory(local: LocalDirectory): Promise<void> {
   const { path, refusal, lack, exists } = local.facts;
   if (refusal !== undefined) throw new Error(refusal);

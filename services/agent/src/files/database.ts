@@ -74,10 +74,12 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   #settings!: FilesSettings;
   #master: MasterFiles | undefined;
   #standby: StandbyFiles | undefined;
-  /** Those of the last time as a standby. They are collected until the promotion. */
+  /**
+   * The changes by other programs during this host's last time as a standby. They are collected until its promotion.
+   */
   #foreignChanges: ForeignChanges | undefined;
-  /** The unfit data that the log has named. */
-  #named = new Set<string>();
+  /** The databases, repositories and mailboxes about which the log has already warned. */
+  #loggedFragile = new Set<string>();
   /** The work that changes files. There is one at a time. */
   #job = { end: new AbortController(), ended: Promise.resolve() };
   #rsync: string | undefined;
@@ -238,9 +240,9 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     // A standby looks for its missing owners before each pass.
     if (this.#master) {
       const fragile = new Set(this.directories.flatMap(({ facts }) => facts.fragile));
-      for (const one of [...fragile].filter((name) => !this.#named.has(name)))
+      for (const one of [...fragile].filter((name) => !this.#loggedFragile.has(name)))
         this.agent.log(`the copy of ${one} can be inconsistent after a power cut`);
-      this.#named = fragile;
+      this.#loggedFragile = fragile;
       const before = this.marks.mark.unknownOwners;
       const unknownOwners = await unknownAmong(before);
       if (unknownOwners.length < before.length) await this.marks.store({ unknownOwners });

@@ -22,14 +22,14 @@ import { filesBelow, openDirectory, shown, statusOf } from './open-directory.ts'
 import { clearKept, mergeInto, removeIfEmpty, shelve } from './shelves.ts';
 import { openWork, sharedIn } from './work-directory.ts';
 
-/** So many paths of the greatest length fit into one message. */
+/** This many paths fit into one message, even if all have the maximum length. */
 const PATHS_PER_QUESTION = 200;
 
 export interface Sorting {
   readonly directory: RawPath;
-  /** It has the shelves `aside` and `kept`. */
+  /** The directory that contains the shelves `aside` and `kept`. */
   readonly stateDirectory: string;
-  /** These and the next ones are absent if the pass was interrupted. */
+  /** This field and the next three are absent if the pass was interrupted. */
   readonly shared?: Shared;
   readonly beforePass?: BeforePass | undefined;
   /** When the pass began, and since when koi has seen each change here. */
@@ -68,8 +68,8 @@ export async function sortDisplaced(sorting: Sorting): Promise<void> {
 }
 
 /**
- * Splits a backup into trees whose names end with a fate. The likeliest fate with a warning gets rsync's own
- * directories, which also have the originals' ACLs.
+ * Decides the fate of each file in a backup, and splits the backup into one tree for each fate. The most likely of the
+ * fates that raise a warning keeps rsync's own directories, since those have the ACLs of the originals.
  */
 async function sortBackup(backup: string, shared: Shared, sorting: Sorting): Promise<void> {
   const { directory, signal } = sorting;
@@ -98,21 +98,24 @@ async function sortBackup(backup: string, shared: Shared, sorting: Sorting): Pro
     }
   }
   async function moveTo(fate: Fate, name: RawPath): Promise<void> {
-    provide(`${backup}.${fate}`, parentOf(name));
+    createParents(`${backup}.${fate}`, parentOf(name));
     await rename(bytesOf(`${backup}${name}`), bytesOf(`${backup}.${fate}${name}`));
   }
-  function provide(tree: string, name: RawPath): void {
+  function createParents(tree: string, name: RawPath): void {
     if (statusOf(`${tree}${name}`) !== undefined) return;
-    if (name !== '') provide(tree, parentOf(name));
-    makeLike(`${tree}${name}`, lstatSync(bytesOf(`${backup}${name}`)));
+    if (name !== '') createParents(tree, parentOf(name));
+    makeDirectoryLike(`${tree}${name}`, lstatSync(bytesOf(`${backup}${name}`)));
   }
   const names: RawPath[] = [];
-  for await (const file of filesBelow(backup))
-    if (names.push(file.slice(backup.length)) === PATHS_PER_QUESTION) await sort(names.splice(0));
+  for await (const file of filesBelow(backup)) {
+    names.push(file.slice(backup.length));
+    if (names.length === PATHS_PER_QUESTION) await sort(names.splice(0));
+  }
   if (names.length > 0) await sort(names);
   if (!(await removeIfEmpty(backup))) await rename(backup, `${backup}.${usual}`);
 }
 
+/** Whether a displaced file changed after the last time that this host and the master had the same files. */
 function isLater(
   path: RawPath,
   { mtimeMs, birthtimeMs }: Stats,
@@ -126,6 +129,7 @@ function isLater(
   return changedAt === undefined || beforePass?.isAllGone ? 'maybe' : 'no';
 }
 
+/** Works out who last wrote a displaced file, from its timestamps and the changes that koi has seen. */
 function writerOf(
   path: RawPath,
   { mtimeMs, birthtimeMs }: Stats,
@@ -138,19 +142,20 @@ function writerOf(
   if (isForeign?.(path) || Math.floor(seen?.changedAt ?? 0) > begunAt) return 'foreign';
   const isJustWritten =
     mtimeMs !== seen?.mtimeMs && mtimeMs >= begunAt && Math.floor(mtimeMs) <= Date.now();
-  // A copy has the master's date, which is from before its creation here.
+  // A copy keeps the master's modification time, which is earlier than its creation on this host.
   if (mtimeMs >= birthtimeMs) return isJustWritten ? 'foreign' : 'unknown';
   if (birthtimeMs >= seesAllSince) return 'koi';
   return source === 'same-master' ? 'copy' : 'earlier-copy';
 }
 
-function makeLike(path: RawPath, { uid, gid, mode }: Stats): void {
+/** Creates a directory with the given owner, group and mode. */
+function makeDirectoryLike(path: RawPath, { uid, gid, mode }: Stats): void {
   mkdirSync(bytesOf(path));
   chownSync(bytesOf(path), uid, gid);
   chmodSync(bytesOf(path), mode);
 }
 
-/** Adds the empty directories that lay next to the files of a tree. A maildir or a repository needs them. */
+/** Adds to a tree the empty directories that were next to its files. A maildir or a repository needs them. */
 function addEmptyDirectories(tree: string, { directory, beforePass, shared }: Sorting): void {
   const lacksDirectory = (name: RawPath) => statusOf(`${tree}${name}`)?.isDirectory() !== true;
   const outermostFirst = [...(beforePass?.directories ?? [])].sort(
@@ -161,19 +166,19 @@ function addEmptyDirectories(tree: string, { directory, beforePass, shared }: So
     const belongs =
       beforePass?.directories.has(parentOf(path)) || status.ctimeMs > (shared?.until ?? 0);
     if (belongs && !hasAncestor(name, lacksDirectory) && !statusOf(`${tree}${name}`))
-      makeLike(`${tree}${name}`, status);
+      makeDirectoryLike(`${tree}${name}`, status);
   }
 }
 
-/** Nobody waits for empty files, unless they belong to others. */
-async function hasBytes(tree: string): Promise<boolean> {
+/** Whether any file in the tree has content. Empty files alone are not worth a warning. */
+async function hasNonEmptyFile(tree: string): Promise<boolean> {
   for await (const file of filesBelow(tree)) if (statusOf(file)?.size) return true;
   return false;
 }
 
 async function moveToShelf(tree: string, fate: string, sorting: Sorting): Promise<void> {
   const { directory, stateDirectory, signal } = sorting;
-  if ((fate !== 'aside' && fate !== 'last') || !(await hasBytes(tree))) {
+  if ((fate !== 'aside' && fate !== 'last') || !(await hasNonEmptyFile(tree))) {
     if (!(await shelve(tree, directory, `${stateDirectory}/kept`, signal)))
       await rm(tree, { recursive: true });
     return;
@@ -190,7 +195,7 @@ async function moveToShelf(tree: string, fate: string, sorting: Sorting): Promis
   sorting.log(`files that the master does not have were set aside in ${place}`);
 }
 
-/** Whether the file that has taken the place has the same content, as when only their dates differ. */
+/** Whether a displaced file has the same content as the file that has replaced it, as when only their dates differ. */
 async function areEqual(displaced: RawPath, place: RawPath, signal: AbortSignal): Promise<boolean> {
   using parent = openDirectory(parentOf(place));
   if (parent === undefined) return false;

@@ -1,5 +1,5 @@
-// R4: puts single files of the master on its disk. A sync of the whole file system would hold up a database that
-// shares it.
+// R4: syncs individual files to the master's disk. Syncing the whole file system would hold up a database that shares
+// it.
 import { closeSync, constants, fsync, openSync } from 'node:fs';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
@@ -10,16 +10,16 @@ import { parentOf, type RawPath } from './core/paths.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { entriesOf, giveWay, openDirectory, statusOf, unlessGone } from './open-directory.ts';
 
-/** Linux begins to write a file back after half a minute by itself. */
+/** Older changes are assumed to be on disk, since Linux starts to write a file back after half a minute. */
 export const WRITTEN_BACK_WITHIN: Duration = 120_000;
 
 /** Syncs that run together share a commit of the file system's journal. */
-const AT_ONCE = 32;
+const PARALLEL_SYNCS = 32;
 
 /** A large tree is synced in parts of this many paths. */
-const IN_MEMORY = 500;
+const PATHS_PER_BATCH = 500;
 
-/** Syncs these files and directories, and the directories that have their names, or have had them. */
+/** Syncs these paths and their parent directories. */
 export async function syncPaths(paths: readonly RawPath[]): Promise<void> {
   const byParent = Map.groupBy(new Set([...paths, ...paths.map(parentOf)]), parentOf);
   const descriptors: number[] = [];
@@ -35,8 +35,8 @@ export async function syncPaths(paths: readonly RawPath[]): Promise<void> {
       if (open === undefined) continue;
       for (const path of children) {
         const descriptor = openForSync(`${open.path}/${basename(path)}`);
-        if (descriptor !== undefined && descriptors.push(descriptor) === AT_ONCE)
-          await syncOpened();
+        if (descriptor !== undefined) descriptors.push(descriptor);
+        if (descriptors.length === PARALLEL_SYNCS) await syncOpened();
       }
     }
   } finally {
@@ -45,8 +45,8 @@ export async function syncPaths(paths: readonly RawPath[]): Promise<void> {
 }
 
 /**
- * Syncs the paths of a list of changes. Without a list, it looks for the recent changes in all directories, leaving
- * out those before `syncedUntil`.
+ * Syncs the paths in a list of changes. Without a list, it searches all directories for files that have changed
+ * recently and after `syncedUntil`.
  */
 export async function syncChanges(
   changes: Changes | undefined,
@@ -59,8 +59,10 @@ export async function syncChanges(
   const since = Math.max(Date.now() - WRITTEN_BACK_WITHIN, changes ? 0 : syncedUntil);
   const paths = [...entries, ...removed, ...trees];
   for (const tree of trees)
-    for await (const path of changedSince(since, tree, isCopied))
-      if (paths.push(path) >= IN_MEMORY) await syncPaths(paths.splice(0));
+    for await (const path of changedSince(since, tree, isCopied)) {
+      paths.push(path);
+      if (paths.length >= PATHS_PER_BATCH) await syncPaths(paths.splice(0));
+    }
   await syncPaths(paths);
 }
 
@@ -79,7 +81,7 @@ export async function* changedSince(
   }
 }
 
-/** Returns undefined for anything but a file or a directory. */
+/** Opens a file or a directory. Returns undefined for anything else, or if the path no longer exists. */
 function openForSync(path: RawPath): number | undefined {
   const status = statusOf(path);
   if (!status?.isFile() && !status?.isDirectory()) return undefined;

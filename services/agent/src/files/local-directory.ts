@@ -61,7 +61,7 @@ export class LocalDirectory {
   #database: RawPath | undefined;
   readonly #fragile = new Set<RawPath>();
   #inspection: Promise<void> | undefined;
-  /** Whether files may have come or gone since they were counted. */
+  /** Whether files may have been added or removed since they were last counted. */
   #hasChanged = true;
   #isClosed = false;
 
@@ -141,26 +141,29 @@ export class LocalDirectory {
     // On an overlay, the first change gives a directory another identity.
     chmodSync(open.path, statSync(open.path).mode);
     const place = { identity: identityOf(open), mount: mountOf(this.raw, readMounts()) };
-    const files = await this.#count();
+    const files = await this.#countFiles();
     const storing = this.#marks.storeDirectory(this.raw, { ...state, ...place, files });
     this.removals.settle(now());
     await Promise.all([storing, this.inspect()]);
   }
 
-  /** R2: takes the present files as those that this directory should have. */
+  /** R2: accepts the directory's present contents as correct, and records how many files it has. */
   async settle(): Promise<void> {
     const { mark } = this;
     this.removals.settle(now());
     this.#hasChanged = false;
     if (mark === undefined || this.#lack !== undefined) return;
-    const files = await this.#count();
-    // The count is void if it has seen the start of the next series of removals.
+    const files = await this.#countFiles();
+    // The count is invalid if another series of removals began while the files were being counted.
     if (files < mark.files) await this.#watch?.catchUp();
     if (this.removals.haveBegun || this.mark !== mark || files === mark.files) return;
     await this.#marks.storeDirectory(this.raw, { ...mark, files });
   }
 
-  /** Whether it has a file that `counts`. Hidden names at the top never do, since `rm -r *` leaves them. */
+  /**
+   * Whether the directory has a file for which `counts` is true. Hidden files at the top level are ignored, since `rm
+   * -r *` leaves them behind.
+   */
   async hasFile(counts: (path: RawPath) => boolean): Promise<boolean> {
     const isVisible = (path: RawPath) => this.isCopied(path) && !path.startsWith(`${this.raw}/.`);
     for await (const path of filesBelow(this.raw, isVisible)) if (counts(path)) return true;
@@ -209,7 +212,7 @@ export class LocalDirectory {
       return;
     const wasOver = this.removals.areOver(now());
     if (await this.#isEmptied(mark)) {
-      // This lasts: a directory that is being filled again is not complete either.
+      // This is stored, because a directory that is being refilled is not complete either.
       if (this.mark === mark) await this.#marks.storeDirectory(this.raw, { ...mark, token: '' });
     } else if (wasOver && this.removals.areOver(now()) && !this.isBeingWritten) await this.settle();
   }
@@ -242,7 +245,7 @@ export class LocalDirectory {
     return open !== undefined && identityOf(open) === identity;
   }
 
-  async #count(): Promise<number> {
+  async #countFiles(): Promise<number> {
     let files = 0;
     await this.hasFile(() => ++files === MANY_FILES);
     return files;

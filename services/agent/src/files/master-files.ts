@@ -39,7 +39,10 @@ export function refusal(text: string): ServerError {
   return new ServerError(Status.FAILED_PRECONDITION, text);
 }
 
-/** Numbers begin with the time, so that those of the next process are higher. Changes up to `synced` are on disk. */
+/**
+ * Creates a change log. Its numbers start at the current time, so that those of the next process are higher. The
+ * changes up to `synced` are on disk.
+ */
 function newLog() {
   return { id: randomUUID(), changes: new ChangeLog(Date.now() * 1_000, now()), synced: 0 };
 }
@@ -47,7 +50,7 @@ function newLog() {
 export class MasterFiles implements WatchListener {
   /** Undefined after a demotion. The changes are still collected, since this host may be elected again. */
   epoch: number | undefined;
-  /** The directories of which an administrator has said that they are right, although they were emptied or replaced. */
+  /** The directories that an administrator has accepted as correct, although they were emptied or replaced. */
   readonly accepted = new Set<RawPath>();
   readonly #host: HostFiles;
   readonly #syncedUntil: WallTime;
@@ -62,7 +65,7 @@ export class MasterFiles implements WatchListener {
   #refreshing: Promise<void> | undefined;
   #syncing: Promise<unknown> = Promise.resolve();
 
-  /** `before`: the mark that this host had until its promotion. */
+  /** `before` is the mark that this host had until its promotion. */
   constructor(host: HostFiles, before: Mark) {
     this.#host = host;
     this.#syncedUntil = syncedUntil(before, Date.now());
@@ -151,6 +154,9 @@ export class MasterFiles implements WatchListener {
     return changed;
   }
 
+  /**
+   * Answers a standby that is in the middle of a pass: with the changes after `fetched`, or with nothing if that is 0.
+   */
   async #answerBusy(fetched: number) {
     // R4: a long comparison also copies the files that are written meanwhile.
     const refreshing = this.refresh();
@@ -181,7 +187,10 @@ export class MasterFiles implements WatchListener {
     if (this.#withheld.length === 0) this.#seenUntil = begunAt;
   }
 
-  /** R2: leaves out the directories that this host has lost. When one is back, a new list makes standbys compare. */
+  /**
+   * R2: withholds the directories that this host has lost. When one of them is back, it starts a new change log, which
+   * makes the standbys compare all files.
+   */
   #noteWithheld(): void {
     const { directories, invocation } = this.#host;
     const before = this.#withheld;

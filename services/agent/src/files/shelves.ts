@@ -13,7 +13,7 @@ import { entriesOf, filesBelow, statusOf } from './open-directory.ts';
 
 const KEEPS_FOR: Duration = 7 * 86_400_000;
 
-/** Each delivery to a shelf has a time of its own. */
+/** The time in the name of the latest entry on a shelf. Each entry needs a different one. */
 let lastTime: WallTime = 0;
 
 /** Removes the directories without any file below them. Returns whether that includes this one. */
@@ -26,7 +26,9 @@ export async function removeIfEmpty(directory: RawPath): Promise<boolean> {
   return isEmpty;
 }
 
-/** Moves all that `target` lacks out of `source`, and removes the directories that this leaves empty. */
+/**
+ * Moves everything from `source` that `target` does not have yet, and removes the directories that this leaves empty.
+ */
 export async function mergeInto(target: RawPath, source: RawPath): Promise<void> {
   for (const entry of [...entriesOf(source)]) {
     const [from, to] = [`${source}/${entry.name}`, `${target}/${entry.name}`];
@@ -76,8 +78,8 @@ export async function shelve(
 }
 
 /**
- * Deletes what koi has kept for a week, and the oldest of the rest for as long as `needsRoom`. Only entries that are
- * named after a time are deleted. `superseded` is the name of that shelf in koi 0.2.0.
+ * Deletes the entries that have been on the shelf `kept` for a week, and then the oldest of the rest while `needsRoom`
+ * returns true. Only entries that are named after a time are deleted. koi 0.2.0 stored such files in `superseded`.
  */
 export async function clearKept(
   stateDirectory: string,

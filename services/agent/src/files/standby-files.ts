@@ -25,7 +25,7 @@ const ANSWERS_WITHIN: Duration = 10_000;
 /** During a long pass the standby shows that it lives, and hears whether the master still counts. */
 const CALLS_EVERY: Duration = 2_000;
 
-/** While it removes files, it asks this often for new ones. */
+/** How often the standby asks for new files while it is removing others. */
 const FETCHES_EVERY: Duration = 500;
 
 /** The pause after a failure doubles up to a limit. A failed pass has cost much more than a failed call. */
@@ -178,7 +178,8 @@ export class StandbyFiles {
     for (const local of adopted) await unlessAborted(local.catchUp(), link.signal);
     const begunAt = Date.now();
     const isSuspect = foreignChanges.beginPass(begunAt) || answer.log !== this.#copied.log;
-    // The master's list may be what rsync fails on.
+    // After repeated failures the pass ignores the master's list and compares all files, since the list may be the
+    // cause.
     const isStuck = this.#failedPasses > FAILED_PASSES_MAX;
     const passesFor = (lists: Lists, comparesAll: boolean) =>
       adopted.flatMap((local): Pass | [] => {
@@ -196,7 +197,7 @@ export class StandbyFiles {
           isComplete && !isSuspect && !isBlind
             ? ALL_SHARED
             : this.#sharedOf(local, isComplete, answer);
-        const doubts = comparesAll && isComplete && this.#doubtsAfter(shared);
+        const doubts = comparesAll && isComplete && this.#contentCheckFor(shared);
         return {
           ...this.#meansFor(local, link),
           ...doubts,
@@ -210,7 +211,7 @@ export class StandbyFiles {
     const errors = await copyDirectories(
       passesFor(isStuck ? NO_LISTS : answer, isSuspect || isStuck || answer.everything),
       (ended) =>
-        this.#fetchMeanwhile(answer, link, ended, (entries) =>
+        this.#fetchDuringRemovals(answer, link, ended, (entries) =>
           passesFor({ ...NO_LISTS, entries }, false),
         ),
     );
@@ -221,7 +222,7 @@ export class StandbyFiles {
   }
 
   /** Keeps fetching new files, so that a large cleanup causes no lag. It ends when the master cannot list them. */
-  async #fetchMeanwhile(
+  async #fetchDuringRemovals(
     { log, number }: ListChangesResponse,
     link: Link,
     ended: AbortSignal,
@@ -237,8 +238,11 @@ export class StandbyFiles {
     }
   }
 
-  /** R4: a master's power cut can leave one of the last files that changed with its new date and its old content. */
-  #doubtsAfter({ source, until }: Shared): Pick<Pass, 'doubtsSince'> {
+  /**
+   * R4: returns the time after which changed files have to be compared by content. If a master loses power, a recently
+   * changed file can be left with its new date and its old content.
+   */
+  #contentCheckFor({ source, until }: Shared): Pick<Pass, 'doubtsSince'> {
     if (source === 'same-master') return {};
     const { copiedAt } = this.#host.marks.mark;
     return {
@@ -246,6 +250,7 @@ export class StandbyFiles {
     };
   }
 
+  /** R5: returns what this host's copy of a directory is known to have in common with the master's. */
   #sharedOf(local: LocalDirectory, isComplete: boolean, answer: ListChangesResponse): Shared {
     const { mark } = this.#host.marks;
     if (local.mark === undefined) return NOTHING_SHARED;
@@ -259,7 +264,10 @@ export class StandbyFiles {
     };
   }
 
-  /** R2: what koi itself has removed is no sign of an emptied directory. */
+  /**
+   * R2: ends the pass, and counts the files again, so that koi's own removals are not mistaken for an emptied
+   * directory.
+   */
   async #endPass(written: readonly LocalDirectory[]): Promise<void> {
     try {
       for (const local of written) await local.catchUp();

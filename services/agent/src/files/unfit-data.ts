@@ -67,13 +67,19 @@ export function databaseAbove(path: RawPath): RawPath | undefined {
   return [`${parent}/PG_VERSION`, `${parent}/ibdata1`].find(statusOf) ?? databaseAbove(parent);
 }
 
-/** Directories whose files only fit together at the same moment, by the names that they have. */
+/**
+ * The entries by which koi recognises a Git repository and a maildir. The files in such a directory are consistent only
+ * if they are all from the same moment.
+ */
 const SIGNATURES = [
   ['HEAD', 'objects', 'refs'],
   ['cur', 'new', 'tmp'],
 ];
 
-/** Returns the SQLite database, Git repository or maildir that a path is or belongs to, if its name suggests one. */
+/**
+ * Returns the SQLite database, Git repository or maildir to which a path belongs, or undefined. It looks at the disk
+ * only if the path's name suggests one of these.
+ */
 export function fragileAt(path: RawPath): RawPath | undefined {
   const [parent, name] = [parentOf(path), basename(path)];
   const signature = SIGNATURES.find((names) => names.includes(name));

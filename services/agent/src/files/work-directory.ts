@@ -9,8 +9,9 @@ import type { RawPath } from './core/paths.ts';
 import { type OpenDirectory, openDirectory, shown, statusOf } from './open-directory.ts';
 
 /**
- * The directory for rsync's temporary files. By the path of the open directory, a copy would take twice as long. No
- * link leads them astray: rsync does not create this directory, and no other place of root has one of this name.
+ * The directory for rsync's temporary files. rsync gets it as a relative path, because copying through the path of the
+ * open directory would take twice as long. A symbolic link cannot redirect those files: rsync does not create this
+ * directory, and root has no other directory with this name.
  */
 const UNFINISHED = 'koi-unfinished';
 
@@ -18,8 +19,9 @@ const UNFINISHED = 'koi-unfinished';
 const inUse = new Set<string>();
 
 /**
- * Opens the work directory, if there is one. Nobody else can enter it, so the paths below it can be trusted. If
- * `chown -R` or the like has changed that, it gets another name, and then counts as anybody's files.
+ * Opens the work directory, if there is one. Nobody else can enter it, so the paths below it can be trusted. If a
+ * command such as `chown -R` has changed that, the directory is renamed, and its files are then treated like any
+ * others.
  */
 export function openWork(directory: RawPath, top: OpenDirectory): OpenDirectory | undefined {
   const path = `${top.path}/${WORK_DIRECTORY}`;
@@ -41,8 +43,9 @@ export function prepareWork(directory: RawPath, top: OpenDirectory): OpenDirecto
 }
 
 /**
- * Returns the options for one run of rsync. The backup is in the open directory, which the application's user can
- * rename. Its name keeps `shared` through a power cut.
+ * Returns the options that make one run of rsync keep a backup. The backup's path leads through the open directory,
+ * because the application's user could rename that directory. The backup's name records `Shared`, so that this survives
+ * a power cut.
  */
 export function backupIn({ path }: OpenDirectory, { until, source }: Shared) {
   mkdirSync(`${path}/${UNFINISHED}`, { recursive: true });
@@ -56,7 +59,10 @@ export function backupIn({ path }: OpenDirectory, { until, source }: Shared) {
   return { options, [Symbol.dispose]: () => void inUse.delete(name) };
 }
 
-/** Returns what the name of a finished backup says, or undefined if it is none. */
+/**
+ * Parses the name of a finished backup. Returns undefined for any other name, and while rsync is still writing the
+ * backup.
+ */
 export function sharedIn(name: string): Shared | undefined {
   const [, until, rest = ''] = /^old\.(\d+)\.([\w-]+)$/.exec(name) ?? [];
   const source = SOURCES.find((one) => rest.startsWith(one)) ?? 'unknown';
@@ -65,7 +71,7 @@ export function sharedIn(name: string): Shared | undefined {
     : { source, until: Number(until), isProven: false };
 }
 
-/** Deletes rsync's temporary files, and the work directory if nothing else is in it. No rsync may run. */
+/** Deletes rsync's temporary files, and the work directory if nothing else is in it. rsync must not be running. */
 export async function closeWork(directory: RawPath): Promise<void> {
   using top = openDirectory(directory);
   using work = top && openWork(directory, top);

@@ -1,20 +1,20 @@
-// T5: lets a new primary go on comparing itself with its predecessor, until it has no difference left that turns
-// clients away.
+// T5: lets a new primary keep comparing itself with its predecessor, until no difference remains that causes clients to
+// be rejected.
 import type { Duration } from '@koi/lib/base/time';
 import { type Difference, unintended } from '../core/rules/differences.ts';
-import { type Inheritance, stillTurningAway } from '../core/rules/turned-roles.ts';
+import { type Inheritance, stillRejectingClients } from '../core/rules/turned-roles.ts';
 import { RepeatedProbe } from './repeated-probe.ts';
 
 const COMPARE_EVERY: Duration = 5_000;
 
 export interface Predecessor<Profile> {
   readonly host: string;
-  /** Its last description as a primary, and how this host differed from that. */
+  /** The predecessor's last profile as a primary. `differences` says how this host differed from it. */
   readonly profile: Profile;
   readonly differences: readonly Difference[];
-  /** Asks that host for its present description. */
+  /** Asks the predecessor for its present profile. */
   read(last: Profile): Promise<Profile>;
-  /** Returns how this host's server differs from a description. */
+  /** Returns how this host's server differs from a profile. */
   compare(profile: Profile): Promise<readonly Difference[]>;
 }
 
@@ -28,9 +28,10 @@ export class FormerPrimary<Profile> {
     this.#differences = differences.filter(({ turnsAway }) => turnsAway);
     let last = profile;
     this.#probe = new RepeatedProbe(async () => {
-      // That host is often down, which other checks report. A repair of this one has to count meanwhile.
+      // The predecessor is often down, which other checks report. Its last profile is then used, so that a fix on this
+      // host is still noticed.
       last = await read(last).catch(() => last);
-      this.#differences = stillTurningAway(this.#differences, await compare(last));
+      this.#differences = stillRejectingClients(this.#differences, await compare(last));
     });
   }
 

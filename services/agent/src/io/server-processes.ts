@@ -23,8 +23,8 @@ export function processText(id: number, file: string): string {
 }
 
 /**
- * Returns a text that no other process of this host has had or will have: the boot, the process's id, and the clock
- * tick of its start. Undefined if the process is gone.
+ * Returns an identifier that is unique to a process on this host, even across reboots. It consists of the boot ID, the
+ * process ID and the start time. Undefined if the process is gone.
  */
 export function incarnationOf(id: number | undefined): string | undefined {
   const stat = id === undefined ? '' : processText(id, 'stat');

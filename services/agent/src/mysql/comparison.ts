@@ -67,8 +67,8 @@ async function needsOf(session: MysqlSession): Promise<Needs> {
 export class MysqlComparison {
   readonly #instance: MysqlInstance;
   #present: RepeatedComparison | undefined;
-  /** What the primary of that comparison has last reported. */
-  #heard: ServerTraits | undefined;
+  /** What the primary reported in the last comparison. */
+  #primaryTraits: ServerTraits | undefined;
   #former: FormerPrimary<ServerTraits> | undefined;
 
   constructor(instance: MysqlInstance) {
@@ -89,19 +89,19 @@ export class MysqlComparison {
     this.#former = undefined;
   }
 
-  /** Goes on comparing a primary with its predecessor, if it has taken over with a difference that harms clients. */
+  /** Keeps comparing a primary with its predecessor, if it took over with a difference that harms clients. */
   refreshAsPrimary(): void {
     const instance = this.#instance;
-    if (this.#present !== undefined && this.#heard !== undefined) {
+    if (this.#present !== undefined && this.#primaryTraits !== undefined) {
       const host = this.#present.primary;
       this.#former = new FormerPrimary({
         host,
-        profile: this.#heard,
+        profile: this.#primaryTraits,
         differences: this.#present.result.differences,
         read: async ({ connectionsUsed }) => {
           const peer = await instance.openPeer(host);
           const traits = await peer.use((session) => traitsOf(session, instance.dialect));
-          // As a standby it has hardly any clients.
+          // The predecessor is now a standby with hardly any clients, so its last count as a primary is kept.
           return { ...traits, connectionsUsed };
         },
         compare: (traits) => this.#differencesFrom(host, traits),
@@ -129,14 +129,14 @@ export class MysqlComparison {
   }
 
   #startWith(primary: string): RepeatedComparison {
-    this.#heard = undefined;
+    this.#primaryTraits = undefined;
     this.#former = undefined;
     const comparison: RepeatedComparison = new RepeatedComparison(primary, async () => {
       // If the login fails, the check `logs-in-to-peers` reports why.
       const peer = await this.#instance.openPeer(primary);
       try {
         const traits = await peer.use((session) => traitsOf(session, this.#instance.dialect));
-        if (comparison === this.#present) this.#heard = traits;
+        if (comparison === this.#present) this.#primaryTraits = traits;
         return await this.#differencesFrom(primary, traits);
       } catch (error) {
         // Other checks report a lost connection.

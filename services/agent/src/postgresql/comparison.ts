@@ -114,7 +114,7 @@ export class PostgresComparison {
     return [
       ...this.#installationChecks,
       ...inheritanceChecks(this.#former?.inheritance, settings.differs, now()),
-      // Of the comparison, a primary only reports that its standbys lack its profile.
+      // The only part of the comparison that a primary reports is that its standbys cannot get its profile.
       ...checks.filter(({ result }) => result !== 'passed'),
     ];
   }
@@ -200,8 +200,8 @@ export class PostgresComparison {
   }
 
   /**
-   * Why no comparison can be expected, if so: the primary publishes no profile, or has another major version. A primary
-   * that cannot describe itself warns of that by its own check.
+   * Why no comparison is possible, if so: the primary publishes no profile, or runs another major version. A primary
+   * that cannot describe itself warns about that in a check of its own.
    */
   get #excuse(): string | undefined {
     const [own, heard, host] = [this.#own.profile, this.#fetched, this.#present.primary];
@@ -234,7 +234,10 @@ export class PostgresComparison {
     this.#fetched = undefined;
   }
 
-  /** Returns the comparison with which this host goes on as a primary. Undefined if it has made none. */
+  /**
+   * Returns the comparison with the old primary that continues after this host has taken over. Undefined if this host
+   * never compared itself with that primary.
+   */
   #afterTakeover(): FormerPrimary<Profile> | undefined {
     const { primary: host, result } = this.#present;
     const profile = this.#fetched?.profile;
@@ -242,7 +245,7 @@ export class PostgresComparison {
     return new FormerPrimary({
       host,
       profile,
-      // The check `sorts-correctly` has that one, with another remedy.
+      // The check `sorts-correctly` reports this difference, with a different remedy.
       differences: result.differences.filter(({ name }) => name !== COLLATION_VERSIONS),
       read: async (last) =>
         profileIn(await this.#instance.withPeer(host, READ_MAX, readProfile)) ?? last,
@@ -271,7 +274,7 @@ export class PostgresComparison {
     const pause = Math.max(SEARCH_EVERY, factor * this.#searchTime);
     const own = this.#own.profile;
     if (this.#isPrimary && own !== undefined) {
-      // A sound primary is searched once, and again when its installation has changed.
+      // The databases of a healthy primary are searched once, and again only when its installation changes.
       const isSound = this.#installationChecks.length === 0;
       void this.#search.refresh(isSound ? NEVER : pause, installationOf(own));
     } else if (this.#needsUsage) void this.#search.refresh(pause, `${this.revision}`);

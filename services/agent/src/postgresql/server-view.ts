@@ -118,9 +118,8 @@ async function lackingSettingOf(
 }
 
 /**
- * Returns what this standby needs a restart for, such as "hot_standby = on", or undefined if its command
- * line is still right. A read replica starts with other options than a standby, and the host may have changed from one
- * to the other.
+ * Returns what this standby needs a restart for, such as "hot_standby = on", or undefined if its command line is still
+ * right. A read replica starts with other options than a standby, and the host may have changed from one to the other.
  */
 export function settingNeedingRestart(instance: Instance): string | undefined {
   const { invocation, run } = instance;

@@ -153,7 +153,10 @@ export class RedisComparison {
     this.#comparison.refresh(differs ? DIFFERING_EVERY : COMPARE_EVERY, `${master.epoch}`);
   }
 
-  /** Returns the comparison with which this host goes on after it has taken over. Undefined if it has made none. */
+  /**
+   * Returns the comparison with the old master that continues after this host has taken over. Undefined if this host
+   * never compared itself with that master.
+   */
   afterTakeover(): FormerPrimary<IdentifiedProfile> | undefined {
     if (this.#last === undefined) return undefined;
     const host = this.master;

@@ -71,7 +71,10 @@ export interface Invocation {
   readonly delay: Duration;
 }
 
-/** Returns a command for an administrator. Without `--group` it would act on another group's database. */
+/**
+ * Returns a koi-admin command to suggest in a message. It names the service's group, or it would act on another group's
+ * database.
+ */
 export function adminCommand({ group = '' }: Invocation, words: string): string {
   return `koi-admin ${words}${groupOption(group)}`;
 }

@@ -21,10 +21,12 @@ export function isReadReplica(invocation: Invocation): boolean {
 
 /**
  * Whether this host must not report itself as promotable: it is named as a read replica, and is not the only host in
- * sync. This applies even while it is in sync.
+ * sync. This applies even while it is still in the in-sync set.
  */
 export function isBarredFromPromotion(invocation: Invocation): boolean {
-  return isNamedReplica(invocation) && inSyncOf(invocation).members.join() !== invocation.host;
+  const { members } = inSyncOf(invocation);
+  const isAlone = members.length === 1 && members[0] === invocation.host;
+  return isNamedReplica(invocation) && !isAlone;
 }
 
 /**

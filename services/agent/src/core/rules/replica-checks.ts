@@ -23,7 +23,7 @@ function interimRoleText({ host, isPromoted, inSync, commits }: Invocation): str
       'and will become one when another host is master. ' +
       'If that is not intended, remove it from the list in the service file'
     );
-  if (inSync?.members.join() === host)
+  if (inSync?.members.length === 1 && inSync.members[0] === host)
     return 'but is the only host in sync, so it replays without a delay and can take over';
   const until =
     commits === 'strict'

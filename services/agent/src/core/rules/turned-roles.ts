@@ -1,20 +1,20 @@
-// T5: what becomes of a standby's differences when it takes over, and the harm begins. The new primary goes on
-// reporting them. Its memory ends with its agent, so its standbys also name what it lacks.
+// T5: keeps reporting a standby's differences after it has taken over, which is when they begin to harm clients. The
+// new primary forgets them if its agent restarts, so its standbys also report what it lacks.
 import type { Instant } from '@koi/lib/base/time';
 import type { Check } from '../facts/check.ts';
 import { type Difference, describeDifferences, SERVES_CLIENTS, unintended } from './differences.ts';
 
-/** The differences with which a primary has taken over from another host, and which it still has. */
+/** The differences that a primary had when it took over from another host, and still has. */
 export interface Inheritance {
   readonly from: string;
   readonly differences: readonly Difference[];
 }
 
 /**
- * Returns the `present` differences that turn clients away, and did so `before`. A later change on the former primary
- * is that host's own difference.
+ * Returns the `present` differences that cause clients to be rejected, and that already existed `before`. Any newer
+ * difference was made on the former primary, and is that host's problem.
  */
-export function stillTurningAway(
+export function stillRejectingClients(
   before: readonly Difference[],
   present: readonly Difference[],
 ): readonly Difference[] {
@@ -22,7 +22,7 @@ export function stillTurningAway(
   return present.filter(({ name, turnsAway }) => turnsAway && names.has(name));
 }
 
-/** Returns the failed check of a primary that turns away clients of its predecessor, or else no check. */
+/** Returns a failed check if the primary rejects clients that its predecessor accepted. Otherwise the list is empty. */
 export function inheritanceChecks(
   inheritance: Inheritance | undefined,
   differs: readonly string[],
@@ -48,10 +48,10 @@ export function inheritanceChecks(
 }
 
 /**
- * Adds to a standby's differences a warning for each thing that only its primary lacks. `reversed` are the differences
- * that the primary would have as this host's standby.
+ * Returns a standby's differences, with a warning added for each thing that only its primary lacks. `reversed` are the
+ * differences that the primary would have if it were this host's standby.
  */
-export function withLacksOfPrimary(
+export function withPrimaryWarnings(
   differences: readonly Difference[],
   reversed: readonly Difference[],
   primary: string,

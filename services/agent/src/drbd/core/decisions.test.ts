@@ -30,7 +30,7 @@ const PAIRED: DeviceState = {
 };
 const STAMP: StampFacts = {
   last: { epoch: 5, count: 50 },
-  readsFor: 0,
+  readPendingFor: 0,
   block: 9,
   isWriting: false,
   failure: undefined,
@@ -279,7 +279,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     { standbys: '', steps: 'disconnect,raise-stamp' },
   ],
   'V3: a master without its disk fails': [{}, device({ disk: 'Diskless' }), { ending: 'failed' }],
-  'so does one whose disk hangs': [{}, stamp({ readsFor: 31_000 }), { ending: 'failed' }],
+  'so does one whose disk hangs': [{}, stamp({ readPendingFor: 31_000 }), { ending: 'failed' }],
   'so does one that was unmounted': [{}, { isMounted: false }, { ending: 'failed' }],
   'frozen writes are reported': [
     {},
@@ -506,7 +506,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     ON_STANDBY,
     secondary(WAITING),
     { isNoted: false },
-    { restsSince: 1, attempts: { 'note-rest': { at: 1, failure: undefined } } },
+    { atRestSince: 1, attempts: { 'note-rest': { at: 1, failure: undefined } } },
   ],
   'V12: and not while a master writes to it': [ON_STANDBY, secondary(), { isNoted: false }],
   "V3: a master's disk that has outlasted the other one continues": [

@@ -82,13 +82,13 @@ function remember(
     ...memory,
     frozenSince: device?.isFrozen ? (memory.frozenSince ?? now) : undefined,
     apartSince: isApart ? (memory.apartSince ?? now) : undefined,
-    restsSince: device && isAtRest(device) ? (memory.restsSince ?? now) : undefined,
+    atRestSince: device && isAtRest(device) ? (memory.atRestSince ?? now) : undefined,
     comparesOn:
       marks.includes('unverified') && device?.disk === 'UpToDate' ? comparesOn : undefined,
   };
 }
 
-/** What the step `compare` finds: the link on which the comparison has begun. */
+/** The result of the step `compare`: the connection on which the comparison began. */
 export interface DrbdFindings {
   readonly comparesOn?: string;
 }

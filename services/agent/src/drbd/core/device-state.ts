@@ -7,7 +7,7 @@ export interface DeviceState {
   readonly peerRole: string;
   readonly disk: string;
   readonly peerDisk: string;
-  /** All reads and writes wait. */
+  /** Whether DRBD has suspended all reads and writes. */
   readonly isFrozen: boolean;
   /** How much is known to differ from the peer. */
   readonly differingBytes: number;
@@ -18,7 +18,7 @@ export interface DeviceState {
 /** DRBD gives the data a new UUID whenever a primary begins to write without its peer. */
 export interface Generation {
   readonly current: string;
-  /** The generation since which DRBD has noted the changed blocks. `NO_BASE`: both disks were equal. */
+  /** The generation since which DRBD has been tracking changed blocks, or `NO_BASE` if both disks were equal. */
   readonly base: string;
 }
 
@@ -51,7 +51,9 @@ export function deviceIn(text: string, minor: number): DeviceState | undefined {
 
 /** What the metadata of a disk say about its last use. */
 export interface LastUse extends Generation {
-  /** They were last written by a primary or a connected host, so the disk was not detached in order. */
+  /**
+   * Whether a primary or a connected host last wrote the metadata, which means that the disk was not detached cleanly.
+   */
   readonly wasInUse: boolean;
   readonly wasPrimary: boolean;
 }
@@ -67,7 +69,7 @@ export function generationIn(text: string): LastUse {
   return { current: withoutRole(current), base: withoutRole(base), wasInUse, wasPrimary };
 }
 
-/** The lowest bit of a UUID only says whether the host is primary. */
+/** Clears the lowest bit of a UUID, which only says whether the host is primary. */
 function withoutRole(uuid: string): string {
   return (BigInt(`0x${uuid}`) & ~1n).toString(16).toUpperCase().padStart(16, '0');
 }
@@ -77,8 +79,8 @@ export function isAttached({ disk }: DeviceState): boolean {
   return disk !== 'Diskless' && disk !== 'Failed';
 }
 
-/** Whether the local disk has a whole file system, which may be old. */
-export function isWhole({ disk }: DeviceState): boolean {
+/** Whether the local disk holds a complete file system, even an outdated one. */
+export function isComplete({ disk }: DeviceState): boolean {
   return ['UpToDate', 'Consistent', 'Outdated'].includes(disk);
 }
 

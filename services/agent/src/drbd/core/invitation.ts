@@ -1,6 +1,7 @@
-// The value that the master stores in the cluster: on which terms the standby may connect (V5).
+// The invitation is the value that the master stores in the cluster. It states the terms on which the standby may
+// connect (V5).
 import { JUST_CREATED } from '@koi/lib/services/drbd-volume';
-import { type DeviceState, type Generation, isWhole, NO_BASE } from './device-state.ts';
+import { type DeviceState, type Generation, isComplete, NO_BASE } from './device-state.ts';
 import type { Mark } from './marks.ts';
 import { type Owner, ownersIn, ownerText } from './owners.ts';
 
@@ -26,7 +27,7 @@ export function invitationText({ epoch, current, base, count, block, owners }: I
   return [terms, ...owners.map(ownerText)].join(' ');
 }
 
-/** Returns undefined if no master has stored a value yet. A later release may append words. */
+/** Parses the stored value, and ignores unknown words at its end. Returns undefined if no master has stored one yet. */
 export function invitationIn(value: string): Invitation | undefined {
   const [, epoch, current, base, count, block] =
     /^epoch (\d+) generation (\w+) base (\w+) count (\d+) block (\d+)/.exec(value) ?? [];
@@ -43,10 +44,13 @@ export interface Copy {
   readonly marks: readonly Mark[];
 }
 
-/** `wait`: the master has not yet noticed that it is alone. A text: why all blocks have to be compared. */
-export type Answer = 'connect' | 'wait' | { readonly whyAnew: string };
+/**
+ * What a standby does about an invitation. It waits if the master has not yet noticed that it is alone. `whyFullCopy`
+ * explains why all blocks have to be compared and copied.
+ */
+export type Answer = 'connect' | 'wait' | { readonly whyFullCopy: string };
 
-/** Decides whether DRBD's notes of the changed blocks are enough to bring this copy up to date. */
+/** Decides whether DRBD's record of the changed blocks is enough to bring this copy up to date. */
 export function answerTo(invitation: Invitation, copy: Copy): Answer {
   const { device, generation, stamp, marks } = copy;
   const isStale = marks.includes('stale') || marks.includes('failed');
@@ -55,17 +59,18 @@ export function answerTo(invitation: Invitation, copy: Copy): Answer {
     const isUntouched = device.disk === 'UpToDate' && generation.base === NO_BASE && !isStale;
     return isUntouched && generation.current === invitation.current ? 'connect' : 'wait';
   }
-  if (isStale) return { whyAnew: "its disk has failed, or differs from the master's disk" };
-  if (marks.includes('touched')) return { whyAnew: 'its disk was mounted or changed without DRBD' };
+  if (isStale) return { whyFullCopy: "its disk has failed, or differs from the master's disk" };
+  if (marks.includes('touched'))
+    return { whyFullCopy: 'its disk was mounted or changed without DRBD' };
   if (generation.current === JUST_CREATED) return 'connect';
-  if (generation.base !== NO_BASE && isWhole(device))
+  if (generation.base !== NO_BASE && isComplete(device))
     return {
-      whyAnew: 'it has writes that the master does not have, and these are now being discarded',
+      whyFullCopy: 'it has writes that the master does not have, and these are now being discarded',
     };
   if (generation.current !== invitation.base)
-    return { whyAnew: 'its disk is not the copy that the master was last connected to' };
-  // One stamp may have been on its way when the hosts parted.
-  if (isWhole(device) && Math.abs(stamp.count - invitation.count) > 1)
-    return { whyAnew: 'one of the disks was rolled back, for example to a snapshot' };
+    return { whyFullCopy: 'its disk is not the copy that the master was last connected to' };
+  // One stamp may have been in transit when the connection was lost.
+  if (isComplete(device) && Math.abs(stamp.count - invitation.count) > 1)
+    return { whyFullCopy: 'one of the disks was rolled back, for example to a snapshot' };
   return 'connect';
 }

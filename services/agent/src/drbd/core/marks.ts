@@ -1,4 +1,5 @@
-// What a host notes about its copy of the volume, and what it concludes from the state in which it finds the disk.
+// The marks that a host keeps about its copy of the volume, and how they follow from the state in which it finds the
+// disk.
 import { JUST_CREATED } from '@koi/lib/services/drbd-volume';
 import type { LastUse } from './device-state.ts';
 
@@ -8,15 +9,15 @@ export const MARKS = [
   'stale',
   /** V3: a disk that was stale works again while nobody is master. An administrator may choose it. */
   'failed',
-  /** V6: the disk was not detached in order, and has not been compared with the other one since. */
+  /** V6: the disk was not detached cleanly, and has not been compared with the other one since. */
   'unverified',
-  /** V10: another host has been the one that wrote to it. This counts only together with `unverified`. */
+  /** V10: this disk was the standby's when it was last written. This matters only together with `unverified`. */
   'was-standby',
   /** V12: somebody has used the disk without DRBD. */
   'touched',
   /** V12: DRBD's list of the changed blocks may be incomplete, and DRBD has not been told so yet. */
   'copy-all',
-  /** V13: the copy that DRBD last began to this disk has only the blocks by which the volume has grown. */
+  /** V13: the last resync to this disk covered only the blocks by which the volume has grown. */
   'only-growing',
 ] as const;
 
@@ -37,18 +38,18 @@ export function isUncomparedStandby(marks: readonly Mark[]): boolean {
   return marks.includes('unverified') && marks.includes('was-standby');
 }
 
-/** Returns what has to be noted before a disk is attached, which clears DRBD's own flags. */
+/** Returns the marks to set or remove before a disk is attached, since attaching it clears DRBD's own flags. */
 export function marksFor(disk: FoundDisk, marks: readonly Mark[]): MarkChanges {
   const { current, wasInUse, wasPrimary, firstBlock, isUnmounted } = disk;
-  // All notes describe the previous contents.
+  // The disk is new, so any marks describe its previous contents.
   if (current === JUST_CREATED) return Object.fromEntries(MARKS.map((mark) => [mark, false]));
   if (!wasInUse) {
     if (firstBlock === 'same') return {};
     return firstBlock === 'changed' ? { touched: true, 'copy-all': true } : { 'copy-all': true };
   }
-  // A primary's disk is at rest only after koi has cut it off.
+  // A primary's first block is saved only after koi has cut its disk off, so nothing has been written since.
   if (wasPrimary && firstBlock === 'same') return {};
-  // A mount reaches both disks before any write does, so a disk without one has missed nothing.
+  // Mounting changes both disks before any other write does. So a disk that was never mounted has missed nothing.
   const wasIdle = firstBlock === 'same' && isUnmounted && !isUncomparedStandby(marks);
   return { 'was-standby': !wasPrimary && !wasIdle, unverified: true };
 }

@@ -13,7 +13,7 @@ import {
   connectAs,
   GROW_VOLUME,
   isLinkedToPeer,
-  LEAVE_A_STRANGER,
+  LEAVE_FORMER_PEER,
 } from './shared-rules.ts';
 import {
   type DrbdRule,
@@ -24,7 +24,7 @@ import {
   positionOf,
 } from './snapshot.ts';
 
-/** A little less than the interval at which the agent watches. */
+/** A little less than the interval between the agent's observations. */
 const STAMPS_EVERY: Duration = 900;
 
 /** How long a promotion waits for the electors to record that this host is alone. */
@@ -36,7 +36,7 @@ const THAWS_WITHIN: Duration = 3_000;
 /** After this time a disk that does not answer counts as failed. */
 const DISK_ANSWERS_WITHIN: Duration = 30_000;
 
-/** Whether this host can become primary without leaving its peer. */
+/** Whether this host can become primary while it stays connected to its peer. */
 function hasIdlePeer(situation: DrbdSituation): boolean {
   const hasFailed = lastOutcome(situation, 'become-primary')?.failure !== undefined;
   const { device } = situation;
@@ -68,7 +68,7 @@ export const PROMOTE_RULES: readonly DrbdRule[] = [
     move: (situation) => {
       const { stamp, invocation } = situation;
       const { needed } = invocation;
-      // One stamp may have been on its way.
+      // One stamp may have been in transit.
       if (stamp.last && BigInt(stamp.last.count + 1) >= (needed?.position.offset ?? 0n))
         return undefined;
       const why = stamp.last
@@ -119,7 +119,7 @@ export const PROMOTE_RULES: readonly DrbdRule[] = [
   },
 ];
 
-/** Returns the invitation that fits the disk. Undefined until the stamp has been found. */
+/** Returns the invitation that the master should store for its disk. Undefined until the stamp has been found. */
 function wantedInvitation(situation: DrbdSituation): Invitation | undefined {
   const { generation, stamp, invocation } = situation;
   if (generation === undefined || stamp.last === undefined || stamp.block === undefined)
@@ -136,8 +136,9 @@ function hasInvited({ invocation, generation }: DrbdSituation): boolean {
 }
 
 /**
- * Whether the standby is paired, and could not be misled by an earlier invitation if it connected anew. V6: until this
- * disk has been compared, DRBD may not know all blocks in which the two differ.
+ * Whether the standby may count as in sync: it is paired, and the stored invitation is current, so it would not be
+ * misled if it reconnected. V6: this disk must also have been verified, or DRBD may not know all blocks in which the
+ * two differ.
  */
 function keepsUp(situation: DrbdSituation): boolean {
   const { device, generation, invocation } = situation;
@@ -161,7 +162,7 @@ export const MASTER_RULES: readonly DrbdRule[] = [
       if (!hasCopy(situation))
         return end('failed', 'this host is no longer listed in the `hosts` setting');
       if (!hasData(situation)) return end('failed', `the disk ${volume.device} has failed`);
-      if (stamp.readsFor > DISK_ANSWERS_WITHIN)
+      if (stamp.readPendingFor > DISK_ANSWERS_WITHIN)
         return end('failed', `the disk ${volume.device} is not responding`);
       return isMounted
         ? undefined
@@ -178,7 +179,7 @@ export const MASTER_RULES: readonly DrbdRule[] = [
       return atMostEvery(THAWS_WITHIN, situation, { kind: 'disconnect' });
     },
   },
-  LEAVE_A_STRANGER,
+  LEAVE_FORMER_PEER,
   {
     name: 'new-generation',
     about: 'After it has written alone, the master lets nobody connect on the terms of before.',
@@ -281,7 +282,7 @@ export const BEFORE_DEMOTE_RULES: readonly DrbdRule[] = [
       'A write shows whether the link still works, since DRBD notices a cut only after seconds.',
     move: (situation) => {
       const { stamp } = situation;
-      // The disk may only be slow. By this time DRBD would have noticed a cut.
+      // The disk may just be slow. If the link is down, DRBD notices that within this time.
       if (stamp.isWriting) return waitUpTo(situation, 4_000);
       return stamp.block === undefined ? undefined : once(situation, { kind: 'raise-stamp' });
     },

@@ -1,6 +1,7 @@
-// V11: a disk knows the owners of its files only by number, and each host numbers its system users by itself.
+// V11: a file system records owners only by their numeric IDs, and each host assigns the IDs of its system users
+// independently.
 
-/** A user or a group that owns files on the volume, with its number on the master. */
+/** A user or a group that owns files on the volume, with its ID on the master. */
 export interface Owner {
   readonly table: 'passwd' | 'group';
   readonly name: string;
@@ -10,14 +11,17 @@ export interface Owner {
 /** The cluster stores at most 1,024 bytes for a service. */
 const OWNERS_MAX = 16;
 
-/** From here on, the numbers are systemd's dynamic users and nobody. */
+/** The IDs in this range belong to systemd's dynamic users and to the user nobody. */
 const DYNAMIC = { from: 61_184, to: 65_535 };
 
 export function ownerText({ table, name, number }: Owner): string {
   return `${table}:${name}:${number}`;
 }
 
-/** Returns the owners among words such as `passwd:git:104`, each once. `find` names an unknown owner by its number. */
+/**
+ * Parses words such as `passwd:git:104`, and returns each owner once. It skips owners without a name, for which `find`
+ * prints the ID instead.
+ */
 export function ownersIn(text: string): readonly Owner[] {
   return [...new Set(text.split(/\s+/))]
     .flatMap((word): Owner[] => {
@@ -32,15 +36,16 @@ export function ownersIn(text: string): readonly Owner[] {
     .toSorted((one, other) => ownerText(one).localeCompare(ownerText(other), 'en'));
 }
 
-/** Turns words such as `passwd:git:104` into `passwd:104`, also if the owner has no name. */
+/** Turns words such as `passwd:git:104` into `passwd:104`, even if the owner has no name. */
 function numbersIn(text: string): readonly string[] {
   return text.split(/\s+/).map((word) => word.replace(/:.*:/, ':'));
 }
 
 /**
- * Returns the owners for the master to store, and those that its own numbers do not fit. `listing`: the owners as this
- * host names them. `renumbered`: the stored owners that have another number here. This host would take their files for
- * somebody else's, so they stay as they were stored until no file has their number.
+ * Returns the owners that the master should store, and the `strangers` among them, whose IDs are different on this
+ * host. `listing` has the files' owners under this host's names, and `renumbered` the stored owners that have a
+ * different ID here. This host would attribute their files to somebody else, so their entries stay unchanged until no
+ * file has the stored ID.
  */
 export function ownersOnMaster(listing: string, renumbered: readonly Owner[]) {
   const numbers = numbersIn(listing);
@@ -53,7 +58,9 @@ export function ownersOnMaster(listing: string, renumbered: readonly Owner[]) {
   return { owners: ownersIn(all.map(ownerText).join(' ')), strangers };
 }
 
-/** Returns what to do about the owners that have another number on this host, or none. */
+/**
+ * Returns a message about the owners whose IDs are different or missing on this host, or undefined if there are none.
+ */
 export function ownerFault(strangers: readonly Owner[], isMaster: boolean): string | undefined {
   if (strangers.length === 0) return undefined;
   const facts = strangers.map(

@@ -6,11 +6,11 @@ import { adminCommand } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { isAttached, isComparing, isPaired } from './device-state.ts';
-import { type Doubt, doubtAbout, hasData, hasOutlastedPeer, hasWholeCopy } from './doubts.ts';
+import { type Doubt, doubtAbout, hasCompleteCopy, hasData, hasOutlastedPeer } from './doubts.ts';
 import { ownerFault } from './owners.ts';
 import { type DrbdSituation, hasCopy, isAlone, peerOf, positionOf } from './snapshot.ts';
 
-/** Shorter interruptions are part of ordinary work. */
+/** Interruptions that are shorter than these limits are normal, and are not reported. */
 const APART_MAX: Duration = 10_000;
 const FROZEN_MAX: Duration = 5_000;
 const READ_MAX: Duration = 10_000;
@@ -23,7 +23,10 @@ export function whyWithoutData(situation: DrbdSituation): string | undefined {
   return fault ?? (hasData(situation) ? undefined : 'its copy of the volume is not complete');
 }
 
-/** Says why a copy needs an accepted loss while nobody is master, and what else could be done. */
+/**
+ * Explains why a copy can only take over after an accepted loss, and what the alternatives are. It applies while there
+ * is no master.
+ */
 function describeDoubt(doubt: Doubt, situation: DrbdSituation): string {
   const { volume, invocation, failedAt } = situation;
   const peer = peerOf(situation).name;
@@ -76,12 +79,14 @@ function diskFault(situation: DrbdSituation): string | undefined {
       `its disk has failed or was found to differ, so the copy on ${peerOf(situation).name} is the better one. ` +
       `If that is lost for good, remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
     );
-  const doubt = hasWholeCopy(situation) ? doubtAbout(situation) : undefined;
+  const doubt = hasCompleteCopy(situation) ? doubtAbout(situation) : undefined;
   if (doubt !== undefined && invocation.master === undefined)
     return describeDoubt(doubt, situation);
   if (stamp.readFailure !== undefined)
     return `${volume.device} cannot be read: ${stamp.readFailure}`;
-  return stamp.readsFor > READ_MAX ? `the disk ${volume.device} is not responding` : undefined;
+  return stamp.readPendingFor > READ_MAX
+    ? `the disk ${volume.device} is not responding`
+    : undefined;
 }
 
 function linkFault(situation: DrbdSituation): string | undefined {
@@ -170,7 +175,10 @@ function checksOf(situation: DrbdSituation) {
   return evaluateChecks(hasCopy(situation) ? CHECKS : [NO_COPY], situation, situation.now);
 }
 
-/** `keepsUp`: the standby may join the hosts in sync, or stay there. */
+/**
+ * Returns what the master reports in a status. `keepsUp` says whether the standby may join the in-sync set, or stay in
+ * it.
+ */
 export function masterReports(situation: DrbdSituation, keepsUp: boolean): Reports {
   const { name: host } = peerOf(situation);
   const position = positionOf(situation);
@@ -202,8 +210,11 @@ function progressOf(situation: DrbdSituation): Repair | undefined {
   return { activity: `is copying the data from ${name}`, bytes, trouble: undefined };
 }
 
-/** Returns the position by which copies are compared for an accepted loss. Two disks can fail between two stamps. */
-function dataOf(situation: DrbdSituation): string | undefined {
+/**
+ * Returns the position by which koi chooses a copy after an accepted loss. Both disks can fail between two stamps, so
+ * the one that failed later counts one stamp more.
+ */
+function positionAfterLoss(situation: DrbdSituation): string | undefined {
   const { stamp, marks } = situation;
   if (!stamp.last || !marks.includes('failed') || !hasOutlastedPeer(situation))
     return positionOf(situation);
@@ -213,10 +224,10 @@ function dataOf(situation: DrbdSituation): string | undefined {
 export function standbyReports(situation: DrbdSituation): Reports {
   const { invocation, device } = situation;
   const position = hasData(situation) ? positionOf(situation) : '0';
-  const data = hasWholeCopy(situation) ? dataOf(situation) : '0';
+  const data = hasCompleteCopy(situation) ? positionAfterLoss(situation) : '0';
   const progress = progressOf(situation);
-  // With two hosts, the last write that the master has confirmed is here whenever the connection ends. So the
-  // standby can seal without disconnecting, and only its promotion does that.
+  // With two hosts, this disk has every confirmed write whenever the connection ends. So the standby can seal while it
+  // is still connected, and disconnects only when it is promoted.
   return {
     ...(data && { data }),
     ...(position && invocation.isSealing && { position }),

@@ -5,7 +5,7 @@ import { once } from '../../core/rules/rule-moves.ts';
 import { isComparing, isMirroring, isPaired } from './device-state.ts';
 import { type DrbdRule, type DrbdSituation, type DrbdStep, hasCopy, peerOf } from './snapshot.ts';
 
-/** How long a step that has failed waits for its next attempt. */
+/** How long koi waits before it retries a step that has failed. */
 const RETRIES_AFTER: Duration = 5_000;
 
 /** Returns a move that takes a step, unless this call has taken it, or its last attempt is more recent than `pause`. */
@@ -32,7 +32,10 @@ export function isLinkedToPeer(situation: DrbdSituation): boolean {
   return hasCopy(situation) && situation.connectsTo === peerOf(situation).name;
 }
 
-/** Returns the move that makes DRBD wait for the peer with the secret of a generation, if it does not yet. */
+/**
+ * Returns the next move towards a connection that uses this generation's secret, or undefined if there is nothing to
+ * do.
+ */
 export function connectAs(situation: DrbdSituation, generation: string) {
   const { device, connectsAs, hasPassword } = situation;
   if (device?.connection === 'WFConnection' && connectsAs !== generation)
@@ -42,7 +45,7 @@ export function connectAs(situation: DrbdSituation, generation: string) {
   return attempt(situation, { kind: 'connect', generation });
 }
 
-export const LEAVE_A_STRANGER: DrbdRule = {
+export const LEAVE_FORMER_PEER: DrbdRule = {
   name: 'leave-a-stranger',
   about: 'After a change of the setting hosts, a connection to the former host ends.',
   move: (situation) =>
@@ -78,7 +81,7 @@ export const GROW_VOLUME: DrbdRule = {
   move: (situation) => {
     const { device, hasDeviceGrown } = situation;
     if (!hasDeviceGrown || device === undefined) return undefined;
-    // DRBD refuses that during a copy or a comparison, and without a primary.
+    // DRBD refuses to resize during a resync or a comparison, and if neither host is primary.
     const isQuiet = isMirroring(device) ? !isComparing(device) : device.peerRole === 'Unknown';
     const hasPrimary = device.role === 'Primary' || device.peerRole === 'Primary';
     if (!isQuiet || !hasPrimary) return undefined;

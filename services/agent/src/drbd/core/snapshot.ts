@@ -1,4 +1,4 @@
-// What the rules of the agent `drbd` see, remember and order.
+// The facts, the memory and the steps that the rules of the agent `drbd` work with.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { CallFacts, CallMemory, Outcome } from '../../core/facts/call-memory.ts';
 import type { Member } from '../../core/facts/invocation.ts';
@@ -18,14 +18,14 @@ export interface Volume {
 }
 
 export interface StampFacts {
-  /** As last read from this host's disk. Undefined: it has not been read since the disk was attached. */
+  /** The stamp as last read from this host's disk. Undefined if it has not been read since the disk was attached. */
   readonly last: Stamp | undefined;
-  /** For how long the present read has waited for the disk. */
-  readonly readsFor: Duration;
-  /** Where the master has found it in the file system. */
+  /** How long the current read has been waiting for the disk. */
+  readonly readPendingFor: Duration;
+  /** The block in which the master has found the stamp's file. */
   readonly block: number | undefined;
   readonly isWriting: boolean;
-  /** Why the last write has failed, and why the last read. */
+  /** Why the last write failed. `readFailure` is the same for the last read. */
   readonly failure: string | undefined;
   readonly readFailure?: string | undefined;
 }
@@ -45,17 +45,17 @@ export interface DrbdSnapshot {
   readonly isCutOff: boolean;
   readonly stamp: StampFacts;
   readonly marks: readonly Mark[];
-  /** V3: when the disk has failed, by this host's clock. Empty if no mark says so. */
+  /** V3: the time at which the disk failed, by this host's clock. Empty if no mark records a failure. */
   readonly failedAt: string;
   /** Identifies the TCP connections to the peer. Only known while the disk is unverified. */
   readonly link: string;
-  /** The generation with whose secret DRBD connects. Empty if the addresses or the password have changed since. */
+  /** The generation whose secret DRBD uses to connect. Empty if the addresses or the password have changed since. */
   readonly connectsAs: string;
   /** The host for which that connection was configured. */
   readonly connectsTo: string;
   /** V11: on the master, the owners of the files. Undefined: they are not known yet. */
   readonly owners: readonly Owner[] | undefined;
-  /** V11: the owners that have another number on this host than their files. */
+  /** V11: the files' owners that are missing on this host, or have a different ID here. */
   readonly strangers: readonly Owner[];
   readonly hasPassword: boolean;
   readonly volumeBytes: number;
@@ -65,7 +65,7 @@ export interface DrbdSnapshot {
   readonly hasVolumeGrown: boolean;
   /** How many errors ext4 has recorded. Only known while the volume is mounted. */
   readonly fileSystemErrors: number;
-  /** DRBD's own configuration lets its tools report to their makers. */
+  /** DRBD's global configuration allows its tools to send usage reports to their developers. */
   readonly countsUsage: boolean;
   /** In `before-demote`: the host that will take over, or empty. */
   readonly successor: string;
@@ -94,14 +94,14 @@ export interface Attempt {
 }
 
 export interface DrbdMemory extends CallMemory<Outcome<DrbdStep>> {
-  /** The last attempt of each step, also in earlier calls. */
+  /** The last attempt at each step, even if it was in a previous call. */
   readonly attempts: Readonly<Partial<Record<DrbdStep['kind'], Attempt>>>;
   readonly frozenSince?: Instant | undefined;
   /** Since when a standby has had a master, but no connection. */
   readonly apartSince?: Instant | undefined;
   /** V12: since when nothing has been able to write to the disk. */
-  readonly restsSince?: Instant | undefined;
-  /** The link on which a comparison has begun. It ends when the link does. */
+  readonly atRestSince?: Instant | undefined;
+  /** The connection on which a comparison began. The comparison is aborted if that connection ends. */
   readonly comparesOn?: string | undefined;
 }
 
@@ -125,7 +125,7 @@ export function peerOf({
 
 /** Whether the electors have recorded that only this host is in sync, and have proposed no other. */
 export function isAlone({ invocation: { inSync, host } }: DrbdSituation): boolean {
-  return inSync?.next.length === 0 && inSync.members.join() === host;
+  return inSync?.next.length === 0 && inSync.members.length === 1 && inSync.members[0] === host;
 }
 
 /** Returns the stored invitation if the present master has written it. */
@@ -135,7 +135,7 @@ export function presentInvitation({ invocation }: DrbdSituation): Invitation | u
   return invitation?.epoch === (isPromoted ? epoch : master?.epoch) ? invitation : undefined;
 }
 
-/** Returns the stamp in the form of koi's positions. A whole disk never has the position 0, which means no data. */
+/** Returns the stamp as a position. A complete disk never has the position 0, which would mean that it has no data. */
 export function positionOf({ stamp: { last } }: DrbdSituation): string | undefined {
   return last && `${last.epoch}.${Math.max(1, last.count)}`;
 }

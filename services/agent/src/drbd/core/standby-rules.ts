@@ -1,7 +1,7 @@
 // The rules by which a host attaches its disk, and follows the master.
 import { end } from '../../core/rules/rule-moves.ts';
-import { isAttached, isWhole } from './device-state.ts';
-import { hasOutlastedPeer, hasWholeCopy } from './doubts.ts';
+import { isAttached, isComplete } from './device-state.ts';
+import { hasCompleteCopy, hasOutlastedPeer } from './doubts.ts';
 import { answerTo } from './invitation.ts';
 import { isUncomparedStandby } from './marks.ts';
 import { standbyReports } from './reports.ts';
@@ -11,7 +11,7 @@ import {
   COMPARE,
   connectAs,
   GROW_VOLUME,
-  LEAVE_A_STRANGER,
+  LEAVE_FORMER_PEER,
 } from './shared-rules.ts';
 import { type DrbdRule, hasCopy, isAlone, presentInvitation } from './snapshot.ts';
 
@@ -48,7 +48,13 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
       'the other one. Otherwise an administrator may choose it.',
     move: (situation) => {
       const { device, generation, marks, failedAt, invocation } = situation;
-      if (!marks.includes('stale') || failedAt === '' || !device || !isWhole(device) || !generation)
+      if (
+        !marks.includes('stale') ||
+        failedAt === '' ||
+        !device ||
+        !isComplete(device) ||
+        !generation
+      )
         return undefined;
       // From here on, only an accepted loss can leave this host alone in sync.
       if (!invocation.isSealing || isAlone(situation)) return undefined;
@@ -60,14 +66,14 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
     name: 'note-the-disk',
     about: 'Whenever a disk comes to rest, koi notes its first block.',
     move: (situation) => {
-      const { restsSince, attempts } = situation.memory;
+      const { atRestSince, attempts } = situation.memory;
       const last = attempts['note-rest'];
-      if (restsSince === undefined) return undefined;
-      const isNoted = last !== undefined && last.at >= restsSince && last.failure === undefined;
+      if (atRestSince === undefined) return undefined;
+      const isNoted = last !== undefined && last.at >= atRestSince && last.failure === undefined;
       return isNoted ? undefined : attempt(situation, { kind: 'note-rest' });
     },
   },
-  LEAVE_A_STRANGER,
+  LEAVE_FORMER_PEER,
   {
     name: 'differs',
     about: 'A copy in which the comparison has found differences is stale.',
@@ -100,7 +106,7 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
       // A copy that the electors still count on is never given up.
       const { members = [invocation.host], next = [] } = invocation.inSync ?? {};
       if ([...members, ...next].includes(invocation.host)) return undefined;
-      const say = `this host is getting a new copy from ${invocation.master?.name}: ${answer.whyAnew}`;
+      const say = `this host is getting a new copy from ${invocation.master?.name}: ${answer.whyFullCopy}`;
       return attempt(situation, { kind: 'start-anew' }, say);
     },
   },
@@ -110,7 +116,7 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
     name: 'no-whole-copy',
     about: 'A host without a whole copy cannot take over, not even after an accepted loss.',
     move: (situation) =>
-      hasWholeCopy(situation) && situation.refusal === undefined
+      hasCompleteCopy(situation) && situation.refusal === undefined
         ? undefined
         : end('live', undefined, standbyReports(situation)),
   },

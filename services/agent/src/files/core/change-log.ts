@@ -39,7 +39,7 @@ const WRITE = { quiet: 500, longest: 10_000 };
 /** R2: removals wait while more follow, so that an emptied directory is noticed before standbys follow it. */
 export const REMOVAL = { quiet: 1_500, longest: 60_000 };
 
-/** From this size on, a file costs as much as a log if it is changed again and again. */
+/** A file of this size that changes again and again is as expensive to copy as a growing log. */
 const LARGE_BYTES = 2 ** 20;
 
 /** The time between a write and its entry here, even on a busy host. */
@@ -67,7 +67,10 @@ function quietSince(change: Pending): Instant {
   return change.kind === 'nothing' && !change.wasDirectory ? change.goneAt : change.lastAt;
 }
 
-/** Whether a file that grows, or is large, is changed in place once more. Each copy of it writes all of it again. */
+/**
+ * Whether a growing or large file has been modified in place again. That is expensive, since each copy rewrites the
+ * whole file.
+ */
 function isCostlyEdit(change: Pending, last: Numbered): boolean {
   if ([change, last].some(({ kind, isNew }) => kind !== 'file' || isNew)) return false;
   return change.bytes > last.bytes || change.bytes >= LARGE_BYTES;
@@ -122,7 +125,10 @@ export class ChangeLog {
       for (const path of changes.keys()) if (isWithin(path, directory)) changes.delete(path);
   }
 
-  /** Numbers the changes that have waited long enough. `shrinking`: the directories that may be being emptied. */
+  /**
+   * Numbers the changes that have waited long enough. Removals wait longer in the `shrinking` directories, which
+   * somebody may be emptying.
+   */
   release(now: Instant, shrinking: readonly RawPath[] = []): void {
     const isRemoving = shrinking.length > 0;
     for (const change of this.#pending.values()) {

@@ -1,4 +1,5 @@
-// R5: decides what becomes of a file that a pass has removed or overwritten. That the master lacks it proves nothing.
+// R5: decides what happens to a file that a pass has removed or overwritten. The fact that the master lacks the file
+// does not prove that the application has deleted it.
 import type { WallTime } from '@koi/lib/base/time';
 import { ALL, type Ancestor, type Mark } from './mark.ts';
 import type { RawPath } from './paths.ts';
@@ -7,11 +8,16 @@ export const SOURCES = ['same-master', 'last-master', 'this-host', 'unknown'] as
 
 /** What this host's files have in common with the master's, before a pass. */
 export interface Shared {
-  /** Who was master when this host got them. One that has handed over all its files counts as the same. */
+  /**
+   * Who was master when this host got the files. A master that has handed over all its files counts as `same-master`.
+   */
   readonly source: (typeof SOURCES)[number];
-  /** The master has had whatever was here at this time. ALL: this host has followed it without a break. */
+  /**
+   * The master has had every file that was on this host at this time. It is ALL if this host has followed the master
+   * without interruption.
+   */
   readonly until: WallTime;
-  /** Whether it lacks such a file only if it was removed there. */
+  /** Whether the master is known to have lost none of those files, so that any missing one was removed on purpose. */
   readonly isProven: boolean;
 }
 
@@ -34,13 +40,15 @@ export function sharedWith(mark: Mark, epoch: number, lineage: readonly Ancestor
 
 export interface Displaced {
   /**
-   * Whether it has got its name or content after `Shared.until`. `with-directory`: a directory above it has changed
-   * since, and may have been moved here. `maybe`: nothing suggests it, but koi could not check it.
+   * Whether the file got its name or content after `Shared.until`. `with-directory` means that a directory above it has
+   * changed since then, and may have been moved here. `maybe` means that nothing suggests a change, but koi could not
+   * check.
    */
   readonly isLater: 'yes' | 'with-directory' | 'maybe' | 'no';
   /**
-   * `foreign`: koi has seen a program of this standby write it. `koi`: it is a copy, and nobody else has written it.
-   * `copy`: only its dates show that it was copied here. `earlier-copy`: the same, before the present master's time.
+   * Who wrote the file. `foreign`: koi saw a program on this standby write it. `koi`: koi copied it, and nobody has
+   * written it since. `copy`: it seems to be a copy, but only its dates show that. `earlier-copy`: the same, but it may
+   * have been copied from a previous master.
    */
   readonly writer: 'foreign' | 'koi' | 'copy' | 'earlier-copy' | 'unknown';
   /** Whether another version has taken its place. */
@@ -51,8 +59,8 @@ export interface Displaced {
 
 /**
  * - spare: the application has replaced or removed this very version.
- * - kept: the master has had it, but that is not certain enough for a deletion. It raises no warning.
- * - last: the failure of a master has cost it. That master has written it last, or has damaged its own version.
+ * - kept: the master probably had it, but that is not certain enough to delete it. It raises no warning.
+ * - last: it was lost when a master failed. It was among that master's last writes, or the master's copy was damaged.
  * - aside: the master may never have had it, for any other reason.
  */
 export type Fate = 'spare' | 'kept' | 'last' | 'aside';
@@ -66,17 +74,17 @@ export function fateOf(
   if ((isLater === 'no' || writer === 'koi') && shared.isProven) return 'kept';
   if (isChangedOnMaster && (isLater !== 'yes' || writer === 'copy' || writer === 'koi'))
     return 'kept';
-  const isMasters =
+  const isFromLastMaster =
     shared.source === 'this-host' || (shared.source === 'last-master' && writer === 'earlier-copy');
-  return isMasters && (isReplaced || isLater === 'yes' || isLater === 'with-directory')
+  return isFromLastMaster && (isReplaced || isLater === 'yes' || isLater === 'with-directory')
     ? 'last'
     : 'aside';
 }
 
-/** A lock has at most a process id and a host name. The lock files of package managers for source code are larger. */
+/** A lock file contains at most a process ID and a host name. The size limit excludes files such as yarn.lock. */
 const LOCK = { name: /(^|[./])(lock|lck|pid)$|\/\.~lock\.[^/]*#$/i, bytesMax: 256 };
 
-/** Whether a file only says that a program runs on this host, so that nobody wants it back. */
+/** Whether a file only shows that a program is running on this host, so that nobody would want to restore it. */
 export function isLock(path: RawPath, bytes: number): boolean {
   return bytes <= LOCK.bytesMax && LOCK.name.test(path);
 }

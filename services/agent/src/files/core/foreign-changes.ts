@@ -6,7 +6,10 @@ import type { RawPath } from './paths.ts';
 export class ForeignChanges {
   /** At first nothing is known of the files. */
   areSuspected = true;
-  /** The start of the first pass after the last changes that were not seen. NEVER: it has not begun yet. */
+  /**
+   * The time since which koi has seen every change: the start of the first pass after it last missed some. It is NEVER
+   * until that pass begins.
+   */
   seesAllSince: WallTime = NEVER;
   /** The paths that others have changed, until a comparison has dealt with them. */
   readonly #paths = new Set<RawPath>();

@@ -8,11 +8,11 @@ export interface Origin {
   readonly until: WallTime;
 }
 
-/** An earlier epoch from which these files descend. */
+/** A previous epoch from which these files descend. */
 export interface Ancestor extends Origin {
-  /** Whether each master since then was known to have all of them at its promotion. */
+  /** Whether every master since then is known to have had all of those files when it was promoted. */
   readonly isProven: boolean;
-  /** Whether its master has handed over its last files, so that no standby can have later ones. */
+  /** Whether that epoch's master handed over its last files, so that no standby can have newer ones. */
   readonly isHandedOver: boolean;
 }
 
@@ -23,7 +23,7 @@ export interface DirectoryMark {
   readonly identity: string;
   /** Where its file system is mounted. */
   readonly mount: RawPath;
-  /** How many files it had when it was last at rest, counted up to `MANY_FILES`. */
+  /** How many files the directory had when it was last idle, counted up to `MANY_FILES`. */
   readonly files: number;
   /** The boot in which a first copy has written files without syncing them. Empty: all are on disk. */
   readonly unsyncedIn: string;
@@ -32,7 +32,7 @@ export interface DirectoryMark {
 export interface Mark extends Origin {
   /** The number of the last change that this host has of that epoch. */
   readonly number: number;
-  /** When the last pass ended that left no doubt, or the last time as master, by this host's clock. */
+  /** When the last conclusive pass ended, or when this host was last master, by this host's clock. */
   readonly copiedAt: WallTime;
   /** Only if this host was the master of that epoch: what it had at its promotion. */
   readonly inherited?: Origin | undefined;
@@ -40,7 +40,9 @@ export interface Mark extends Origin {
   readonly isServing: boolean;
   /** The latest epoch comes first. */
   readonly lineage: readonly Ancestor[];
-  /** The patterns that have applied since `copiedAt`. The master may never have had the files that they match. */
+  /**
+   * The exclude patterns that have applied since `copiedAt`. The master may never have had the files that they match.
+   */
   readonly excluded: readonly string[];
   /** The owners of the master's files that this host lacks, such as "passwd:www-data". */
   readonly unknownOwners: readonly string[];
@@ -68,16 +70,16 @@ const ANCESTORS_MAX = 50;
 export const ALL = Number.MAX_SAFE_INTEGER;
 
 /**
- * R4: files that changed before this time are on the disk, because a standby syncs what it copies. Those of a former
- * master may not be. The margin covers the coarse clock that dates files.
+ * R4: returns the time before which all changes are known to be on disk. A standby syncs what it copies, but a former
+ * master may have unsynced files. The margin allows for the coarse clock that timestamps files.
  */
 export function syncedUntil({ inherited, copiedAt }: Mark, now: WallTime): WallTime {
   return inherited === undefined && copiedAt <= now ? copiedAt - 100 : 0;
 }
 
 /**
- * Returns the mark of a host that becomes master. `isIntact`: nobody else has changed its files since its last pass.
- * `isHandedOver`: it has the position that the last master has demanded (R3).
+ * Returns the mark of a host that becomes master. `isIntact` means that nobody else has changed its files since its
+ * last pass, and `isHandedOver` that it has reached the position that the last master required (R3).
  */
 export function promotedMark(
   mark: Mark,

@@ -1,18 +1,19 @@
-// R2: follows the removals in one directory. While many files go and few come, the directory may be being emptied.
+// R2: tracks the removals in one directory. If many files disappear and few new ones appear, somebody may be emptying
+// it.
 import { type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { type Change, PATHS_MAX, REMOVAL } from './change-log.ts';
 import type { RawPath } from './paths.ts';
 
-/** In ordinary use, names also come. That ends a series of removals, however many have gone before. */
+/** In ordinary use, files are created too. Enough new files end a series of removals, however long it has been. */
 const REMOVALS_PER_NEW_NAME = 2;
 const EXCESS_MAX = 100;
 
 export class Removals {
-  /** The removals of the present series that no new names outweigh. */
+  /** How many removals in the current series have not been offset by new files. */
   #excess = 0;
   #beganAt: Instant = LONG_AGO;
   #lastAt: Instant = LONG_AGO;
-  /** When the latest files got their names. */
+  /** When each of the most recent files was created, or renamed to its present path. */
   readonly #namedAt = new Map<RawPath, Instant>();
 
   /** Whether a series has begun since the last `settle`. */
@@ -24,12 +25,15 @@ export class Removals {
     return this.haveBegun && now < this.#lastAt + REMOVAL.quiet;
   }
 
-  /** Standbys follow a series that lasts very long, so it is then checked as if it had ended. */
+  /**
+   * Whether the series has ended, or has lasted so long that it counts as ended. Standbys copy the removals of such a
+   * long series, so the directory has to be checked.
+   */
   areOver(now: Instant): boolean {
     return !this.areUnderWay(now) || now >= this.#beganAt + REMOVAL.longest;
   }
 
-  /** Whether a file has come only after the start of the series. */
+  /** Whether a file appeared after the start of the series. */
   isNew(path: RawPath): boolean {
     return this.haveBegun && (this.#namedAt.get(path) ?? LONG_AGO) >= this.#beganAt;
   }

@@ -18,7 +18,7 @@ const TROUBLE_SHOWS_AFTER: Duration = 5_000;
 /** Files that are set aside are counted no further. */
 export const ASIDE_MAX = 1_000;
 
-/** The text of a check takes no further path after so many characters. */
+/** Once a check's list of paths is this many characters long, no more paths are added. */
 const NAMES_LENGTH = 330;
 
 /** Returns how recent this host's files are, in koi's form. It is "0" unless they are complete. */

@@ -31,7 +31,7 @@ const LACKS = {
   emptied: 'was emptied',
 };
 
-/** R2: returns why a master lets nobody copy a directory, or undefined if it does. */
+/** R2: returns why a master does not let standbys copy a directory, or undefined if it does let them. */
 export function whyNotOffered({ path, key, token, lack, refusal }: Directory, value: string) {
   return tokensIn(value).get(key) === token ? refusal : `${path} ${LACKS[lack ?? 'never-copied']}`;
 }

@@ -6,7 +6,7 @@ import {
   isOlder,
   shortened,
 } from '../../core/rules/differences.ts';
-import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
+import { withPrimaryWarnings } from '../../core/rules/turned-roles.ts';
 
 /** What a running server reports. Every host can read this of every other. */
 export interface ServerTraits {
@@ -167,16 +167,16 @@ function ofHost({ own, primary, primaryName, needs }: Servers): readonly Differe
  */
 export function serverDifferences(servers: Servers): readonly Difference[] {
   const { own, primary, primaryName, needs } = servers;
-  // Variables differ in both directions alike.
-  const turned = {
+  // A difference in a variable is the same in both directions, so only plugins and hosts are compared in reverse.
+  const swapped = {
     own: primary,
     primary: own,
     primaryName,
     needs: { ...needs, lackedLibraries: [] },
   };
-  return withLacksOfPrimary(
+  return withPrimaryWarnings(
     [...ofPlugins(servers), ...ofHost(servers), ...ofVariables(servers)],
-    [...ofPlugins(turned), ...ofHost(turned)],
+    [...ofPlugins(swapped), ...ofHost(swapped)],
     primaryName,
   );
 }

@@ -1,5 +1,5 @@
-// The text of koi.role, the mark of MariaDB and MySQL. Its first line is the only one in the files of 05514e2,
-// such as "9d6e… standby a": the cluster's name, the role, and the host that the data have last followed.
+// The text of koi.role, the mark of MariaDB and MySQL. Its first line, such as "9d6e… standby a", has the cluster's
+// name, the role, and the host that the data have last followed. The files of 05514e2 have only that line.
 import type { Mark } from '../../core/facts/mark.ts';
 
 const ROLES = ['standby', 'primary', 'copied', 'broken'] as const;

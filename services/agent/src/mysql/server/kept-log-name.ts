@@ -6,8 +6,8 @@ import { namesIn, textOf } from '../../io/owned-files.ts';
 import { logsInIndex } from '../core/old-data.ts';
 
 /**
- * Returns the names of the binary logs in the data directory, unless one of them has the name that the server would
- * choose now. There are several only if the host was renamed before, while the name was not kept.
+ * Returns the base names of the binary logs in the data directory, or none if one of them is the name that the server
+ * would choose now. There can be several only if the host was renamed without koi keeping the name.
  */
 export function earlierLogNames({
   data,

@@ -54,7 +54,7 @@ export interface MysqlPlaces {
   /** The files in which MariaDB keeps its source, and its place in the relay log. */
   readonly sourceFile: string;
   readonly relayPlaceFile: string;
-  /** The name that the binary log has from an earlier host name. It is `binaryLog` too. Absent: it has none. */
+  /** The binary log's name, if it dates from a previous host name. `binaryLog` then has the same value. */
   readonly keptLog?: string;
 }
 

@@ -1,6 +1,6 @@
-// Notices that a server has run with the data without koi. By default such a server gives its writes no GTIDs, so no
-// comparison finds them, and nothing proves that it has only read. koi leaves an empty file that each start of InnoDB
-// removes. The file koi.started says that this bait has to be there.
+// Detects that somebody has run a server on the data without koi. By default such a server gives its writes no GTIDs,
+// so no comparison would find them, and nothing proves that it only read. So koi leaves a bait: an empty file that
+// InnoDB removes at every start. The file koi.started records that the bait should be there.
 import { existsSync, linkSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { removeDurably } from '../../io/owned-files.ts';
@@ -13,7 +13,10 @@ interface Traced {
   readonly dialect: Pick<Dialect, 'name'>;
 }
 
-/** MariaDB takes this file for a rest of an old redo log, and MySQL for a session's temporary tablespace. */
+/**
+ * Returns the bait's path. MariaDB takes that file for a remnant of an old redo log, and MySQL for a session's
+ * temporary tablespace.
+ */
 function baitOf({ data, dialect }: Traced): string {
   return join(data, dialect.name === 'MariaDB' ? 'ib_logfile100' : '#innodb_temp/koi.ibt');
 }
@@ -22,18 +25,18 @@ function baitOf({ data, dialect }: Traced): string {
 export function leaveTrace(instance: Traced): void {
   const [bait, trace] = [baitOf(instance), join(instance.data, START_TRACE)];
   if (!existsSync(dirname(bait)) || (existsSync(bait) && existsSync(trace))) return;
-  // One file with two names: a power cut must not leave the trace without the bait.
+  // Both names are links to one file, so that a power cut cannot leave the trace without the bait.
   rmSync(trace, { force: true });
   writeFileSync(bait, '');
   linkSync(bait, trace);
 }
 
-/** Call this before koi's own start. */
+/** Removes koi.started. Call this before koi starts a server itself. */
 export function removeTrace({ data }: Traced): Promise<void> {
   return removeDurably(join(data, START_TRACE));
 }
 
-/** Whether a server that koi has not started has run with these data. No server may be running. */
+/** Whether a server that koi did not start has run on these data. Call this only while no server is running. */
 export function hasRunWithoutKoi(instance: Traced): boolean {
   return existsSync(join(instance.data, START_TRACE)) && !existsSync(baitOf(instance));
 }

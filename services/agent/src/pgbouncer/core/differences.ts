@@ -8,7 +8,7 @@ import {
   type Difference,
   shortened,
 } from '../../core/rules/differences.ts';
-import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
+import { withPrimaryWarnings } from '../../core/rules/turned-roles.ts';
 import type { PoolerIni } from './ini.ts';
 
 /** One item of the value in the cluster, which is a line such as `listen_port 6432;database shop;user app`. */
@@ -17,7 +17,7 @@ type Fact = readonly [kind: string, value: string];
 /** koi stores 1024 bytes for a service. Further names are not compared. */
 const VALUE_MAX = 1_000;
 
-/** A name of PostgreSQL has up to 63 bytes, so a description above this length may have been cut. */
+/** A PostgreSQL name can be 63 bytes long, so a description that is longer than this may have been truncated. */
 const COMPLETE_MAX = VALUE_MAX - 100;
 
 const DEFAULTS = { client_tls_sslmode: 'disable', auth_type: 'md5', max_client_conn: '100' };
@@ -129,7 +129,7 @@ export function poolerDifferences(
     };
   });
   const further = value.length > COMPLETE_MAX ? [] : namesOnlyIn(poolerValueOf(ini, users), value);
-  return withLacksOfPrimary(
+  return withPrimaryWarnings(
     differences,
     further.map((fact) => lacking(...fact)),
     MASTER,

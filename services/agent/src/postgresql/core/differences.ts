@@ -1,6 +1,6 @@
 // All differences between a standby and its primary (T5).
 import type { Difference } from '../../core/rules/differences.ts';
-import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
+import { withPrimaryWarnings } from '../../core/rules/turned-roles.ts';
 import { accessDifferences } from './access-differences.ts';
 import { certificateDifferences } from './certificate-differences.ts';
 import { installedDifferences, type Usage } from './installed-differences.ts';
@@ -26,7 +26,8 @@ export function profileDifferences(
     ...addressDifferences(pair),
     ...certificateDifferences(pair),
   ];
-  // Rules and settings differ in both directions alike, and the primary checks its own installation.
+  // Differences in rules and settings are the same in both directions, and the primary checks its own installation. So
+  // only addresses and certificates are compared in reverse.
   const reversed = [...addressDifferences(turned), ...certificateDifferences(turned)];
-  return withLacksOfPrimary(differences, reversed, pair.primary.host.name);
+  return withPrimaryWarnings(differences, reversed, pair.primary.host.name);
 }

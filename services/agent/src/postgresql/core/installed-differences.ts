@@ -2,7 +2,7 @@
 import { bothValues, type Difference, isOlder, shortened } from '../../core/rules/differences.ts';
 import { type CollationVersions, libraryName, type ProfilePair } from './server-profile.ts';
 
-/** The name of the difference in the libraries that sort texts. */
+/** The name under which a difference between collation libraries is reported. */
 export const COLLATION_VERSIONS = 'collation-versions';
 
 export interface UsedCollation extends CollationVersions {

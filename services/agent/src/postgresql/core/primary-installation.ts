@@ -1,5 +1,5 @@
-// Checks a primary's host against what its databases use (T5). No comparison shows these faults while the other hosts
-// are down, or have them too.
+// T5: checks that the primary's host has everything that its databases use. A comparison between hosts cannot reveal
+// such a fault if the other hosts are down, or have the same fault.
 import type { Instant } from '@koi/lib/base/time';
 import { type Check, checkOf } from '../../core/facts/check.ts';
 import { isOlder, listed, shortened } from '../../core/rules/differences.ts';
@@ -15,7 +15,10 @@ export interface Usages {
   readonly failure: string | undefined;
 }
 
-/** Returns a text that changes with the host's installation. Only then can a database begin to lack something. */
+/**
+ * Returns a text that changes whenever the host's installation does. A database can only begin to lack something after
+ * such a change.
+ */
 export function installationOf({ sorters, extensions, libraries, locales }: Profile): string {
   return JSON.stringify([sorters, extensions, libraries, locales]);
 }
@@ -50,14 +53,14 @@ function sortingFault({ databases }: Profile, usages: readonly Usage[]): string 
   );
 }
 
-interface Lack {
-  /** Its word for the setting `differs`. */
+interface MissingSoftware {
+  /** The name by which the setting `differs` refers to it. */
   readonly name: string;
   readonly database: string;
   readonly what: string;
 }
 
-function lacksOf(own: Profile, usages: readonly Usage[]): readonly Lack[] {
+function missingSoftware(own: Profile, usages: readonly Usage[]): readonly MissingSoftware[] {
   const ofLocales = (database: string, locales: readonly string[]) =>
     locales.map((name) => ({ name, database, what: `the locale ${shortened(name)}` }));
   const isInstalled = (used: Usage['extensions'][number]) =>
@@ -86,9 +89,15 @@ function lacksOf(own: Profile, usages: readonly Usage[]): readonly Lack[] {
   ];
 }
 
-function lackFault(own: Profile, found: Usages, differs: readonly string[]): string | undefined {
+function missingSoftwareFault(
+  own: Profile,
+  found: Usages,
+  differs: readonly string[],
+): string | undefined {
   const intended = new Set(differs.map((name) => name.toLowerCase()));
-  const lack = lacksOf(own, found.usages).find(({ name }) => !intended.has(name.toLowerCase()));
+  const lack = missingSoftware(own, found.usages).find(
+    ({ name }) => !intended.has(name.toLowerCase()),
+  );
   if (lack === undefined)
     return found.failure && `koi cannot find out what the databases use: ${found.failure}`;
   return (
@@ -98,8 +107,8 @@ function lackFault(own: Profile, found: Usages, differs: readonly string[]): str
 }
 
 /**
- * Returns a primary's checks that have not passed. Wrong results fail, whatever `differs` says. Missing software only
- * warns, since many databases have remains that nobody calls.
+ * Returns the primary's installation checks that have not passed. A fault that causes wrong query results is a failure,
+ * whatever `differs` says. Missing software is only a warning, since many databases contain leftovers that nobody uses.
  */
 export function installationChecks(
   own: Profile,
@@ -107,7 +116,10 @@ export function installationChecks(
   differs: readonly string[],
   now: Instant,
 ): readonly Check[] {
-  const [sorting, lack] = [sortingFault(own, found.usages), lackFault(own, found, differs)];
+  const [sorting, lack] = [
+    sortingFault(own, found.usages),
+    missingSoftwareFault(own, found, differs),
+  ];
   return [
     ...(sorting === undefined ? [] : [checkOf('sorts-correctly', 'failed', sorting, now)]),
     ...(lack === undefined ? [] : [checkOf('has-used-software', 'warning', lack, now)]),

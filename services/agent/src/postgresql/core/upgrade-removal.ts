@@ -140,7 +140,7 @@ export interface NextEvidence {
   readonly isOpen: boolean;
   readonly isEmpty: boolean;
   readonly system: string | undefined;
-  /** `unnoted`: the work directory exists, but has no claim. Its first format had none. */
+  /** `unnoted`: the work directory exists, but has the older format that records no claim. */
   readonly claim: Claim | 'unnoted' | undefined;
 }
 

@@ -1,5 +1,5 @@
-// What the agent remembers until the host boots. Servers and shell scripts read the single files by
-// their names, so these stay as they are. What only koi-agent reads is in one record, the flags.
+// What the agent remembers until the host boots. Servers and shell scripts read the individual files by name, so those
+// names must not change. Everything that only koi-agent reads is in one record, the flags.
 import * as v from 'valibot';
 import { BootFiles } from '../../io/boot-files.ts';
 import { keepingLastResult } from '../../io/last-result.ts';
@@ -46,7 +46,7 @@ const Flags = v.object({
   hostSettings: v.record(v.string(), v.string()),
   /** Why the last copy has failed. */
   copyError: v.optional(v.string()),
-  /** The data that were last compared with the master: foreign-start.ts. */
+  /** The data directory that was last compared with the master: see foreign-start.ts. */
   watched: v.optional(
     v.object({
       data: v.string(),

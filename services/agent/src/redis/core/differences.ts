@@ -7,7 +7,7 @@ import {
   shortened,
   unboundAddress,
 } from '../../core/rules/differences.ts';
-import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
+import { withPrimaryWarnings } from '../../core/rules/turned-roles.ts';
 import { userDifferences } from './user-differences.ts';
 import type { Categories } from './user-rights.ts';
 
@@ -172,7 +172,7 @@ function certificateDifferences({ expiredFile, master }: RedisPair): readonly Di
 }
 
 /** Returns the users, passwords, modules and commands that `here` lacks. */
-function lacksOf(pair: RedisPair): readonly Difference[] {
+function missingHere(pair: RedisPair): readonly Difference[] {
   const modules = moduleDifferences(pair);
   return [
     ...userDifferences(pair.here, pair.master, pair.user, pair.categories),
@@ -189,14 +189,14 @@ function lacksOf(pair: RedisPair): readonly Difference[] {
 export function redisDifferences(pair: RedisPair): readonly Difference[] {
   const { here, master } = pair;
   const differences = [
-    ...lacksOf(pair),
+    ...missingHere(pair),
     ...settingDifferences(pair),
     ...addressDifferences(pair),
     ...certificateDifferences(pair),
   ];
-  return withLacksOfPrimary(
+  return withPrimaryWarnings(
     differences,
-    lacksOf({ ...pair, here: master, master: here }),
+    missingHere({ ...pair, here: master, master: here }),
     master.host,
   );
 }

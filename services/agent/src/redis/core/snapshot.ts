@@ -168,7 +168,7 @@ export interface RedisSnapshot {
     readonly master: Info | undefined;
     /** How this replica differs from its master; absent until it has had one. */
     readonly comparison?: Comparison | undefined;
-    /** The differences with which this master has taken over. */
+    /** The differences that this master had when it took over. */
     readonly inheritance?: Inheritance | undefined;
   };
 }

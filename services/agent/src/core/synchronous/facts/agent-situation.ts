@@ -62,16 +62,20 @@ export function awaitsComparison(situation: Situation): boolean {
 }
 
 /** D7: whether an administrator has accepted that this host continues alone, with the data that it has. */
-function continuesAfterLoss({ inSync, invocation }: Situation): boolean {
-  return inSync.members.join() === invocation.host && invocation.needed === undefined;
+function continuesAloneAfterLoss({ inSync, invocation }: Situation): boolean {
+  const { members } = inSync;
+  return members.length === 1 && members[0] === invocation.host && invocation.needed === undefined;
 }
 
-/** Returns the host from which a standby has to fetch commits before it seals, since it may have lost them. */
+/**
+ * Returns the host from which a standby must fetch commits that it may have lost, before it can seal. Undefined if it
+ * need not wait.
+ */
 export function awaitedSource(situation: Situation): string | undefined {
   const { server, invocation, inSync } = situation;
   if (server.kind !== 'standby' || !invocation.isSealing || inSync.commits === 'off')
     return undefined;
-  return continuesAfterLoss(situation) ? undefined : server.mayLackFrom;
+  return continuesAloneAfterLoss(situation) ? undefined : server.mayLackFrom;
 }
 
 /**

@@ -63,7 +63,7 @@ function lostMaster(situation: Situation<Standby>): Master | undefined {
 function trustedPosition(situation: Situation<Standby>): Position | undefined {
   const { server, data, clusterIdentity, inSync, invocation } = situation;
   if (awaitsComparison(situation)) return undefined;
-  // With `off`, a server seals although it may have lost commits. History 0 tells koi that others may have much more.
+  // With `off`, a server seals even if it may have lost commits. It reports history 0, so that koi prefers the others.
   const mayLack = inSync.commits === 'off' && server.mayLackFrom !== undefined;
   if (invocation.isSealing && mayLack && !isChangedByHand(situation))
     return { ...server.position, history: 0 };
