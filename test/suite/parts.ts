@@ -31,7 +31,7 @@ export const GATE: readonly Part[] = [
       'computing',
       '{lib,services/!(runner)}/**/*',
       'services/runner/src/core/**/*',
-      'test/{bench,sim,static,suite,databases/takeovers/plan}/**/*',
+      'test/{bench,sim,static,stored,suite,databases/takeovers/plan}/**/*',
       'test/databases/common/confirmations',
       'test/kernel/sightings',
     ),
@@ -50,6 +50,7 @@ export const GATE: readonly Part[] = [
       // These need root.
       'lib/src/{config/path-execution,config/path-safety,daemon/state-directory}',
       'lib/src/installation/{file-attributes,survey}',
+      'test/stored/fixed-paths',
       'services/setup/src/own-host/upgrade-paths-of-root',
     ),
   ),
@@ -126,7 +127,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
     'restores by each backup tool after switchovers and power cuts',
     lane('waiting', 'test/databases/restores/*'),
   ),
-  part('mariadb', 'real MariaDB servers', lane('waiting', 'test/databases/mysql-family/mariadb-*')),
+  part(
+    'mariadb',
+    'real MariaDB servers',
+    lane('waiting', 'test/databases/mysql-family/mariadb-*', 'test/stored/mariadb-accounts'),
+  ),
   part(
     'mysql',
     'real MySQL servers',

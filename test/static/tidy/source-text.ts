@@ -27,8 +27,9 @@ export function describeFinding(finding: Finding): string {
   return `${place}: ${finding.message}`;
 }
 
-/** What tools make or install. A source archive has no git that could tell. */
-const GENERATED = /(^|\/)(\.git|node_modules|dist)$|\.(log|png)$|^gen\/src$|^package-lock\.json$/;
+/** What tools make or install, and what releases of koi have written. A source archive has no git that could tell. */
+const GENERATED =
+  /(^|\/)(\.git|node_modules|dist)$|\.(log|png)$|^gen\/src$|^package-lock\.json$|^test\/stored\/[0-9a-f]+$/;
 
 /** Reads all files of the project that people have written. */
 export function readProject(directory = ''): readonly SourceFile[] {
