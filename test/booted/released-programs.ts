@@ -12,10 +12,6 @@ import { inside } from './source-copy.ts';
 export const FIRST_RELEASE = 'f2c254daf94e246df88e337de279893b247281c0';
 export const LAST_VERSION = '0.3.0';
 export const LAST_RELEASE = 'f0966d52052d44a9b1355ee5f06ef27428c4d989';
-export const SECOND_LAST_RELEASE = '167020fc35151573ee5b9ba8ae150fab6eb84fd2';
-
-/** It knows no certificates that can only read. */
-export const READERLESS_RELEASE = 'cfa688524500b6b4c07b4975394623cdad19e572';
 
 /** A shallow clone and a source archive lack the releases. */
 export function missingRelease(commit: string): Missing {

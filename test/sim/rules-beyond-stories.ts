@@ -149,7 +149,7 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
   },
   {
     database: 'Redis',
-    why: 'the leader elects such a host only if its server changes after its last status, or has an earlier release',
+    why: 'the leader elects such a host only if its server changes after its last status, or the charter has no set',
     rules: ['loading', 'restarted', 'foreign-data', 'leader-without-sets'],
     test: 'redis/core/rare-rules.test.ts',
   },

@@ -19,7 +19,7 @@ const PATTERNS = [
   'services/admin-cli/src/terminal/*.test.ts',
   'lib/src/terminal/*.test.ts',
   'services/setup/src/{own-host,pki,upgrade}/!(*-of-root).test.ts',
-  'services/elector/src/io/{earlier-record,record-file,wire/*}.test.ts',
+  'services/elector/src/io/{record-file,record-without-reach,wire/*}.test.ts',
   'services/runner/src/io/{state-disk,takeover-message,trial-gate}.test.ts',
   'test/bench/*.test.ts',
   'test/daemons/cluster/{kill-plan,overlap,restart-verdict}.test.ts',

@@ -65,8 +65,8 @@ interface CertificateNames {
 
 /**
  * Returns a certificate's identities in this cluster, and the other clusters that it names. A certificate from the
- * cluster's own CA with nothing but its owner's name is a reader's: earlier releases of koi-setup do not know that
- * role, and leave out its URI when they renew.
+ * cluster's own CA with nothing but its owner's name is a reader's: koi-setup of commit cfa68852 and older left out a
+ * reader's URI when it renewed the certificate.
  */
 export function identitiesOf(
   { issuer, subject, subjectAltName = '' }: CertificateNames,

@@ -64,6 +64,8 @@ const check = fc.record({
   result: fc.constantFrom(...CHECK_RESULTS),
   text: fc.string({ unit: 'grapheme' }),
   age: fc.option(duration, { nil: undefined }),
+  untried: fc.constantFrom(true, undefined),
+  prevents: fc.constantFrom('serving', 'restart', undefined),
 });
 
 const bytes = fc.option(count, { nil: undefined });

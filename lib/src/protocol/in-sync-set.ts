@@ -60,8 +60,8 @@ export interface ReplicationReport {
   /** Undefined: it is not a primary, or has not reported yet. */
   readonly commits: CommitPolicy | undefined;
   /**
-   * On a primary, the hosts that keep up with it. On a sealed standby, the in-sync set that an earlier release has
-   * left.
+   * On a primary, the hosts that keep up with it. On a sealed standby, the list of hosts that its service has stored,
+   * which counts while the charter has no set.
    */
   readonly replicas: readonly string[];
   /** D5: the epoch whose primary has shut down in order here, with its last record at `position`; 0: none. */

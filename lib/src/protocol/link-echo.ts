@@ -15,7 +15,7 @@ const ECHO_BYTES = 10 * 1024;
 /**
  * `stuck-after-greeting`: a new connection has carried the small messages of its start, but not the echo. `stuck`: the
  * elector's host has accepted the connection, and nothing more is known. `unknown`: there was no connection, or the
- * call was refused, as by an earlier release.
+ * call was refused.
  */
 export type EchoResult = 'passed' | 'stuck-after-greeting' | 'stuck' | 'unknown';
 

@@ -112,7 +112,7 @@ for (const [result, kind] of [
   });
 }
 
-test('a restart of an elector, or one of an earlier release, is no fault', async (t) => {
+test('a restart of an elector, or a refused call, is no fault', async (t) => {
   const { a, c, told, pass } = trialsOn();
   a.result = 'unknown';
   c.fail('unknown');

@@ -8,7 +8,6 @@ import {
 import type { Readings as WireReadings } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import * as w from '../rpc/wire-table.ts';
 import { enumCodec } from '../rpc/wire-value.ts';
-import { withInferredFields } from './earlier-sentences.ts';
 import {
   CHECK_NAME_PATTERN,
   CHECKS_MAX,
@@ -44,7 +43,7 @@ const check = w.message('check', {
 } satisfies w.Table<Check>);
 
 export const checks = w.listOf<Check, WireCheck, ReturnType<typeof check.toWire>>(
-  { ...check, fromWire: (wire) => withInferredFields(check.fromWire(wire)) },
+  check,
   CHECKS_MAX,
 );
 

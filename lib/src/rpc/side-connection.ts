@@ -1,7 +1,6 @@
 // A runner's second connection to an elector, for calls with large messages that no report must wait behind. It is made
 // at the first call, and only while the runner's stream to that elector is open.
 import type { DescService } from '@bufbuild/protobuf';
-import { ClientError, Status } from 'nice-grpc';
 import type { Duration, Instant } from '../base/time.ts';
 import type { DialTls } from '../tls/tls-dial.ts';
 import { Connection, type RpcClient } from './client-connection.ts';
@@ -37,21 +36,17 @@ export class SideConnection<Service extends DescService> {
     return openedAt !== undefined;
   }
 
-  /**
-   * Makes one call, and connects first if necessary. Returns undefined if the elector is of an earlier release without
-   * this call.
-   */
+  /** Makes one call, and connects first if necessary. */
   async call<Answer>(
     limit: Duration,
     call: (client: RpcClient<Service>, signal: AbortSignal) => Promise<Answer>,
-  ): Promise<Answer | undefined> {
+  ): Promise<Answer> {
     const { address, tls } = this.#options;
     this.#connection ??= Connection.dial(address, { within: DIAL_MAX, tls });
     try {
       const client = (await this.#connection).client(this.#service);
       return await call(client, AbortSignal.timeout(limit));
     } catch (error) {
-      if (error instanceof ClientError && error.code === Status.UNIMPLEMENTED) return undefined;
       this.close();
       throw error;
     }

@@ -5,7 +5,7 @@ import { describeFailure, EXIT, type ExitCode, Failure } from './command-failure
 import { type KoiCommand, readWords } from './koi-command.ts';
 import { type GeneralOptions, processTerminal, type Terminal } from './terminal.ts';
 
-/** koi-setup sets this variable to `json`, and reads a `Refusal`. Earlier releases would refuse an option. */
+/** koi-setup sets this variable to `json`, and reads a `Refusal`. */
 export const ERROR_FORMAT = 'KOI_ERROR_FORMAT';
 
 /** Runs one command line, without the program's name, and returns the exit code. Throws only for bugs. */

@@ -24,7 +24,6 @@ import { connectToElectors } from './io/elector-connections.ts';
 import { GroupLoads } from './io/group-loads.ts';
 import { startWatchdog, type Watchdog } from './io/lost-lease/watchdog.ts';
 import type { MetricsListener } from './io/metrics-listener.ts';
-import { allowSwap } from './io/process/cgroup-place.ts';
 import { openRoleSocket } from './io/role-socket.ts';
 import { createRunnerLocalService, describeRunner } from './io/runner-local-service.ts';
 import { openServiceGroup, type ServiceGroup } from './io/service-group.ts';
@@ -157,8 +156,6 @@ async function start(context: DaemonContext): Promise<() => void> {
     await roles?.stop(0);
     await (await metrics)?.stop(0);
     await lock.release();
-    // When a stand-in ends, that protection belongs to the next koi-runner.
-    if (!standsIn) allowSwap();
     log.info(detached ? 'stopped: the next koi-runner will take over the services' : 'stopped');
     exit(EXIT_STOPPED);
   }

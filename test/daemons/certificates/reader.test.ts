@@ -1,33 +1,8 @@
-// Tests a reader's certificate with koi-admin and real daemons, next to programs of a release that knows no readers.
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
-import { readTlsMaterial } from '@koi/lib/tls/tls-files';
+// Tests a reader's certificate with koi-admin and real daemons.
 import test, { type ExecutionContext } from 'ava';
-import {
-  buildRelease,
-  missingRelease,
-  READERLESS_RELEASE,
-} from '../../booted/released-programs.ts';
 import { koiAdmin, startKoiAdmin, writeConfig } from '../../programs/cli/koi-admin.ts';
-import { identitiesIn, madeHome } from '../../programs/cli/pki-home.ts';
-import { builtPrograms } from '../cluster/built-programs.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import type { TestNode } from '../cluster/test-pki.ts';
-
-const withRelease = skipIfMissing(test.serial, missingRoot(), missingRelease(READERLESS_RELEASE));
-
-const place = mkdtempSync(join(tmpdir(), 'koi-release-'));
-test.after.always('remove', () => rmSync(place, { recursive: true, force: true }));
-
-let built: ReturnType<typeof buildRelease> | undefined;
-
-function release() {
-  built ??= buildRelease(READERLESS_RELEASE, place);
-  return built;
-}
 
 /** The options of koi-admin for a new certificate. As in a bundle, the configuration names a host's sockets. */
 async function optionsFor(t: ExecutionContext, cluster: TestCluster, roles: TestNode['roles']) {
@@ -77,55 +52,3 @@ test.serial(
       await checkOnlyReads(t, [...options, '--elector', cluster.address(name)]);
   },
 );
-
-withRelease(
-  'an earlier leader refuses a reader, and answers through an upgraded follower',
-  async (t) => {
-    const earlier = await release();
-    const cluster = await TestCluster.start({
-      web: false,
-      times: { preset: 'patient' },
-      programsOf: (host) => (host === 'c' ? builtPrograms : earlier),
-    });
-    t.teardown(() => cluster.close());
-    const { leader } = await cluster.untilSettled();
-    t.not(leader, 'c');
-    // Without a role: as the earlier koi-setup renews it.
-    for (const roles of [['reader'], []] as const) {
-      const options = await optionsFor(t, cluster, roles);
-      await checkOnlyReads(t, options);
-      await cluster.untilTrue('the leader answers', async () => {
-        const { out } = await koiAdmin([...options, 'get-cluster', '-o', 'json']);
-        return JSON.parse(out).elector === leader;
-      });
-      for (const command of ['get-cluster', 'watch', 'elect']) {
-        const { exit, err } = await koiAdmin([
-          ...options,
-          '--elector',
-          cluster.address(leader),
-          command,
-        ]);
-        t.is(exit, 1, command);
-        t.regex(err, /names no elector, runner or admin.*upgrade koi on the electors/s);
-      }
-    }
-  },
-);
-
-withRelease('a reader stays one when an earlier koi-setup replaces the CA', async (t) => {
-  await release();
-  const home = await madeHome(t);
-  const setup = join(place, 'services/setup/dist/koi-setup.js');
-  const earlier = (command: string) =>
-    execFileSync(process.execPath, [setup, ...home.words(`pki ${command}`)]);
-  await home.pki('issue monitor --reader');
-  for (const step of ['--ca', '--new-key', '--retire']) earlier(`renew ${step}`);
-  const target = mkdtempSync(join(home.folder, 'monitor-'));
-  execFileSync('tar', ['-x', '-C', target], { input: earlier('bundle monitor') });
-  const tls = join(target, 'tls');
-  const files = { ca: `${tls}/ca.pem`, certificate: `${tls}/host.pem`, key: `${tls}/host.key` };
-  t.deepEqual(readTlsMaterial(files, 'shop').identities, [{ role: 'reader', name: 'monitor' }]);
-  t.regex((await home.pki('show')).out, /monitor +reader +valid until/);
-  await home.pki('renew monitor');
-  t.deepEqual(identitiesIn(home.read('pki/nodes/monitor/host.pem')), ['reader/monitor']);
-});

@@ -1,4 +1,4 @@
-// Upgrades clusters of the last two releases daemon by daemon. The new programs open the records that the old ones have
+// Upgrades a cluster of the last release daemon by daemon. The new programs open the records that the old ones have
 // written, and both call each other. No service may notice, and the next failover must work.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -6,30 +6,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { missingNamespaces, skipIfMissing } from '@koi/lib/base/needs.fixture';
-import test, { type ExecutionContext } from 'ava';
-import {
-  buildRelease,
-  LAST_RELEASE,
-  missingRelease,
-  SECOND_LAST_RELEASE,
-} from '../../booted/released-programs.ts';
+import test from 'ava';
+import { buildRelease, LAST_RELEASE, missingRelease } from '../../booted/released-programs.ts';
 import { builtPrograms } from '../cluster/built-programs.ts';
 import { scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
 const HOSTS = ['a', 'b', 'c'];
 
-for (const release of [LAST_RELEASE, SECOND_LAST_RELEASE]) {
-  const here = skipIfMissing(test.serial, missingNamespaces('mount'), missingRelease(release));
-  here(`a cluster of ${release.slice(0, 8)} is upgraded, and only status scripts run`, (t) =>
-    upgradeFrom(release, t),
-  );
-}
+const here = skipIfMissing(test.serial, missingNamespaces('mount'), missingRelease(LAST_RELEASE));
 
-async function upgradeFrom(release: string, t: ExecutionContext): Promise<void> {
+here('a cluster of the last release is upgraded, and only status scripts run', async (t) => {
   const place = mkdtempSync(join(tmpdir(), 'koi-release-'));
   t.teardown(() => rmSync(place, { recursive: true }));
-  const released = await buildRelease(release, place);
+  const released = await buildRelease(LAST_RELEASE, place);
   // Hosts read this object each time they start a daemon.
   const programs = { ...released };
   const cluster = await TestCluster.start({ programs });
@@ -73,4 +63,4 @@ async function upgradeFrom(release: string, t: ExecutionContext): Promise<void> 
     ({ master }) => ![before.master, ''].includes(master),
   );
   t.deepEqual(cluster.faults(), []);
-}
+});

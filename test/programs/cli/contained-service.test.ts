@@ -5,6 +5,7 @@ import { CheckResult, Prevents, ServiceState } from '@koi/gen/koi/cluster/v1/ser
 import anyTest, { type ExecutionContext } from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin } from './koi-admin.ts';
+import { judged } from './shop.ts';
 
 // koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
 const test = anyTest.serial;
@@ -18,6 +19,7 @@ const CHECK = {
 };
 const DOWN = { ...SHOP, state: ServiceState.STOPPED, restarts: 4n, checks: [CHECK] };
 const OUTAGE = 'shop on a fails the check keeps-running: it crashes';
+const VERDICT = { state: VerdictState.DOWN, reason: OUTAGE, outages: [OUTAGE] };
 
 function groupWith(shop: object, state: RunnerState = RunnerState.MASTER) {
   return { master: 'a', epoch: 2n, runners: [{ name: 'a', state, services: [shop] }] };
@@ -33,25 +35,27 @@ async function ask(t: ExecutionContext, part: object, ...words: readonly string[
   return await koiAdmin([...words, '--elector', fake.address]);
 }
 
-test('F4: DOWN comes before BLOCKED, as long as the master is heard', async (t) => {
-  const trouble = { blocked: ['b is away'], warnings: [OUTAGE] };
+test('F4: --check names the outage, and then what blocks a failover', async (t) => {
+  const trouble = { blocked: ['b is away'], warnings: [OUTAGE], ...judged(VERDICT) };
   t.like(await ask(t, { ...groupWith(DOWN), ...trouble }, 'get-cluster', '--check'), {
     exit: 1,
     out: `DOWN: ${OUTAGE}; a failover is blocked: b is away\n`,
   });
-  const silent = { ...groupWith(DOWN, RunnerState.DISCONNECTED), ...trouble };
-  t.regex((await ask(t, silent, 'get-cluster', '--check')).out, /^BLOCKED/);
 });
 
 test('F4: get-cluster names the service, and shows its restarts', async (t) => {
-  const { out } = await ask(t, groupWith(DOWN), 'get-cluster');
+  const { out } = await ask(t, { ...groupWith(DOWN), ...judged(VERDICT) }, 'get-cluster');
   t.regex(out, /^DOWN: shop on a fails .*: it crashes$/m);
   t.regex(out, /shop +stopped .* 4 restarts$/m);
 });
 
 test('F4, F6: why names the service, and a database that cannot be suspended', async (t) => {
   const services = [DOWN, { name: 'db', noSuspension: 'it may need mount' }];
-  const explanation = { master: 'a', candidates: [{ runner: 'a', master: true, services }] };
+  const explanation = {
+    master: 'a',
+    verdict: VERDICT,
+    candidates: [{ runner: 'a', master: true, services }],
+  };
   const { address } = await startFake(t, { explanation });
   const { out } = await koiAdmin(['why', '--elector', address]);
   t.regex(out, /^DOWN: shop on a fails .*: it crashes$/m);
@@ -110,7 +114,7 @@ for (const [what, part, expected] of [
     groupWith({ name: 'shop', failure: 'exit 1' }, RunnerState.FAILED),
     /shop on a has failed: exit 1/,
   ],
-  ['the runner never confirms it', groupWith(SHOP), /a has not confirmed .*earlier release/s],
+  ['the runner never confirms it', groupWith(SHOP), /a has not confirmed .*run the command again/s],
 ] as const) {
   test(`F7: restart-service fails if ${what}`, async (t) => {
     const { exit, err } = await ask(t, part, 'restart-service', 'shop');
@@ -153,10 +157,4 @@ test('BLOCKED says what it means, then the cause and its remedy, and each furthe
   const { out } = await ask(t, cluster, 'get-cluster');
   t.true(out.includes(`${parts.join('\n  ')}\n`), out);
   t.notRegex(out, /^waiting/m);
-});
-
-test('--check gives the reason of BLOCKED while only a promotion is unfinished', async (t) => {
-  const verdict = { state: VerdictState.BLOCKED, reason: 'a has not promoted shop yet' };
-  const { out } = await ask(t, { master: 'a', verdict }, 'get-cluster', '--check');
-  t.is(out, 'BLOCKED: a has not promoted shop yet\n');
 });

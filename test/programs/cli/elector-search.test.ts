@@ -6,7 +6,7 @@ import { koiError } from '@koi/lib/rpc/errors';
 import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { freePort, koiAdmin, portOf, writeConfig, writeElectors } from './koi-admin.ts';
-import { SHOP } from './shop.ts';
+import { NO_LEADER, SHOP } from './shop.ts';
 
 // koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
 const test = anyTest.serial;
@@ -73,7 +73,7 @@ test("it tries this host's socket before the list, and so does local", async (t)
   const local = {
     program: 'koi-elector',
     name: 'a',
-    version: '0.1.0',
+    version: '0.3.0',
     processId: 99,
     uptime: { seconds: 95n },
     configuration: '/etc/koi/koi.yaml',
@@ -95,7 +95,7 @@ elector: { socket: "${socket.address.replace('unix:', '')}" }
   t.deepEqual(await koiAdmin(['local', '--config', config]), {
     exit: 0,
     err: '',
-    out: `koi-elector a, version 0.1.0, process 99, up 95.0 s
+    out: `koi-elector a, version 0.3.0, process 99, up 95.0 s
 configuration: /etc/koi/koi.yaml
 state: leads term 3
 streams
@@ -160,7 +160,7 @@ koi-admin: hint: use --config to name a configuration file, or --elector HOST:PO
 });
 
 test('it shows the answer of an elector without a leader if the next one refuses the call', async (t) => {
-  const leaderless = { ...SHOP, cluster: { ...SHOP.cluster, leader: '' } };
+  const leaderless = { ...SHOP, cluster: { ...SHOP.cluster, ...NO_LEADER } };
   const first = await startFake(t, { cluster: leaderless });
   const second = await startFake(t, {
     lookRefusal: koiError(

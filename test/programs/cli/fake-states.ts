@@ -4,7 +4,7 @@ import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { koiError } from '@koi/lib/rpc/errors';
 import type { Answers } from './fake-elector.ts';
-import { SHOP } from './shop.ts';
+import { NO_LEADER, SHOP } from './shop.ts';
 
 const READ = { seconds: 1_700_000_000n };
 
@@ -13,7 +13,7 @@ export const FAKES: Readonly<Record<string, Answers>> = {
   /** A cluster in many different states. */
   shop: { cluster: SHOP },
   /** Nobody leads. */
-  leaderless: { cluster: { ...SHOP, cluster: { ...SHOP.cluster, leader: '' } } },
+  leaderless: { cluster: { ...SHOP, cluster: { ...SHOP.cluster, ...NO_LEADER } } },
   /** One elector's test message has arrived, one was refused, and one elector is down. */
   receivers: {
     notifications: {
@@ -29,7 +29,7 @@ export const FAKES: Readonly<Record<string, Answers>> = {
     local: {
       program: 'koi-elector',
       name: 'a',
-      version: '0.2.0',
+      version: '0.4.0',
       commit: '0123456789ab',
       processId: 99,
       uptime: { seconds: 95n },
@@ -57,7 +57,7 @@ export const FAKES: Readonly<Record<string, Answers>> = {
     local: {
       program: 'koi-runner',
       name: 'd',
-      version: '0.1.0',
+      version: '0.3.0',
       processId: 77,
       uptime: { seconds: 7_200n },
       configuration: '/etc/koi/koi.yaml',

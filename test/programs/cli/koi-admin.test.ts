@@ -3,7 +3,7 @@ import { koiError } from '@koi/lib/rpc/errors';
 import anyTest from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin } from './koi-admin.ts';
-import { SHOP } from './shop.ts';
+import { NO_LEADER, SHOP } from './shop.ts';
 
 // koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
 const test = anyTest.serial;
@@ -15,7 +15,8 @@ const LOST_FOR_GOOD =
 const TREE = `cluster shop, as a sees it
 leader: b (term 3)
 master: a (epoch 2)
-automatic failover: BLOCKED: no other runner is electable
+automatic failover: BLOCKED: no standby would take over if the master failed
+  cause: no other runner is electable
 electors
 ├─ b  leader     127.0.0.1:42012  priority 3
 ├─ a  follower   127.0.0.1:42011  priority 2  no charter
@@ -37,17 +38,18 @@ runners
 const WIDE = `cluster shop, revision 41, as a sees it
 leader: b (term 3)
 master: a (epoch 2)
-automatic failover: BLOCKED: no other runner is electable
+automatic failover: BLOCKED: no standby would take over if the master failed
+  cause: no other runner is electable
 electors
-├─ b  leader     127.0.0.1:42012  priority 3  charter
-├─ a  follower   127.0.0.1:42011  priority 2  no charter  koi 0.2.0 (0123456789ab)
+├─ b  leader     127.0.0.1:42012  priority 3  charter     koi 0.3.0
+├─ a  follower   127.0.0.1:42011  priority 2  no charter  koi 0.4.0 (0123456789ab)
 └─ c  not heard  127.0.0.1:42013  priority 1
    its list has 2 electors
 runners
-├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago  epoch 2  released 1  koi 0.2.0 (0123456789ab)
+├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago  epoch 2  released 1  koi 0.4.0 (0123456789ab)
 │  ├─ 01  database  promoted   promotable  status is running (process 4711)  needs a restart to apply max_connections
 │  └─     web       promoting  promotable
-├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago                        koi 0.1.0
+├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago                        koi 0.3.0
 │  failed 12.0 s ago
 │  cannot become master: it is passive
 │  └─ web  failed  not promotable  start exited with 1
@@ -90,7 +92,7 @@ test('get-cluster shows what the leader waits for, and who stopped a runner', as
     'manual: an administrator demoted the master; run `koi-admin elect` to resume elections',
     'target: b will become master',
     'waiting: a may still be promoted (2.0 s at most)',
-    'automatic failover: BLOCKED: no other runner is electable',
+    'automatic failover: BLOCKED: no standby would take over if the master failed',
   ]);
   t.true(out.endsWith('runners\n└─ none has reported yet\n'));
 });
@@ -151,14 +153,14 @@ test('-o json prints the response as proto3 JSON, in any position', async (t) =>
 });
 
 test('get-cluster without a leader shows the known state and exits with 3', async (t) => {
-  const cluster = { ...SHOP.cluster, leader: '' };
+  const cluster = { ...SHOP.cluster, ...NO_LEADER };
   const { address } = await startFake(t, { cluster: { ...SHOP, cluster } });
   const { exit, out, err } = await koiAdmin(['--elector', address, 'get-cluster']);
   t.is(exit, 3);
   t.is(
     out,
     TREE.replace('leader: b (term 3)', 'leader: nobody').replace(
-      'BLOCKED: no other runner is electable',
+      /BLOCKED: .*\n {2}cause: .*/,
       'UNKNOWN: nobody leads',
     ),
   );

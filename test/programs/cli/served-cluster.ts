@@ -8,6 +8,7 @@ import { createServer, type Listener, listen } from '@koi/lib/server/server';
 import { createAdminService } from '../../../services/elector/src/io/admin/admin-service.ts';
 import type { OpenOrders } from '../../../services/elector/src/io/admin/open-orders.ts';
 import { createRelay } from '../../../services/elector/src/io/admin/relay.ts';
+import { PeerBuilds } from '../../../services/elector/src/io/peers/peer-builds.ts';
 import { Cluster } from '../../sim/cluster/cluster.ts';
 import type { SimElector } from '../../sim/hosts/sim-elector.ts';
 import type { SimHost } from '../../sim/hosts/sim-host.ts';
@@ -125,7 +126,11 @@ export class ServedCluster {
       return elector.core;
     };
     const { clock } = elector.host;
+    const builds = new PeerBuilds(name);
+    // A fixed version keeps the transcripts the same from one release to the next.
+    builds.add(elector, { role: 'elector', name }, { version: '0.3.0', commit: '' });
     const service = createAdminService({
+      builds,
       self: { cluster: CLUSTER, name },
       book: this.#book(elector),
       relay: createRelay({ name, addressOf }),

@@ -7,7 +7,7 @@ import { LEADERLESS_MAX } from '../../../services/admin-cli/src/electors/reconne
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin, writeElectors } from './koi-admin.ts';
 import { ScreenReader } from './screen-reader.ts';
-import { SHOP } from './shop.ts';
+import { blockedBy, NO_LEADER, SHOP } from './shop.ts';
 
 // koi-admin waits only a second for an elector, and all tests here share one event loop with theirs.
 const test = anyTest.serial;
@@ -17,7 +17,8 @@ const WALL = Date.parse('2026-11-23T12:03:11Z');
 const FIRST = `cluster shop, as a sees it (q quits)
 leader: b (term 3)
 master: a (epoch 2)
-automatic failover: BLOCKED: no other runner is electable
+automatic failover: BLOCKED: no standby would take over if the master failed
+  cause: no other runner is electable
 electors
 ├─ b  leader     127.0.0.1:42012  priority 3
 ├─ a  follower   127.0.0.1:42011  priority 2  no charter
@@ -36,7 +37,7 @@ runners
 latest changes (UTC)
 12:03:11 leader: b (term 3)
 12:03:11 master: a (epoch 2)
-12:03:11 automatic failover: BLOCKED: no other runner is electable`;
+12:03:11 automatic failover: BLOCKED: no standby would take over if the master …`;
 
 const OFFICE = {
   elector: 'a',
@@ -46,7 +47,7 @@ const OFFICE = {
 test('it fills the window, and redraws only changed parts', async (t) => {
   const fake = await startFake(t, {});
   fake.views.write(SHOP);
-  const screen = new ScreenReader(80, 24);
+  const screen = new ScreenReader(80, 25);
   const run = startKoiAdmin(['watch', '--elector', fake.address], { screen, wall: WALL });
   await screen.until('latest changes');
   t.is(screen.text, FIRST);
@@ -67,7 +68,7 @@ test('Ctrl-C and SIGTERM restore the terminal', async (t) => {
   for (const end of ['key', 'signal'] as const) {
     const fake = await startFake(t, {});
     fake.views.write(SHOP);
-    const screen = new ScreenReader(80, 24);
+    const screen = new ScreenReader(80, 25);
     const run = startKoiAdmin(['watch', '--elector', fake.address], { screen });
     await screen.until('cluster shop');
     if (end === 'key') screen.type('\u0003');
@@ -78,7 +79,7 @@ test('Ctrl-C and SIGTERM restore the terminal', async (t) => {
 });
 
 test('a failed connection restores the terminal too', async (t) => {
-  const screen = new ScreenReader(80, 24);
+  const screen = new ScreenReader(80, 25);
   const { exit } = await koiAdmin(['watch', '--elector', '127.0.0.1:1'], { screen });
   t.is(exit, 3);
   t.deepEqual([...screen.modes].toSorted(), ['25', '7']);
@@ -97,7 +98,7 @@ test('it never writes outside a small window', async (t) => {
     await screen.until('cluster');
     screen.type('q');
     await run.result;
-    if (rows === 10) t.regex(screen.text, /… 15 more lines: enlarge the window/);
+    if (rows === 10) t.regex(screen.text, /… 16 more lines: enlarge the window/);
     const lines = screen.text.split('\n');
     t.true(lines.length <= rows, screen.text);
     t.true(
@@ -134,11 +135,17 @@ test('without a terminal it prints a line for each change', async (t) => {
   fake.views.write(SHOP);
   const run = startKoiAdmin(['watch', '--elector', fake.address], { wall: WALL });
   await run.until('automatic failover');
-  fake.views.write({ ...OFFICE, cluster: { ...OFFICE.cluster, leader: '' } });
+  fake.views.write({ ...OFFICE, cluster: { ...OFFICE.cluster, ...NO_LEADER } });
   await run.until('leader: nobody');
   fake.views.write({
     ...OFFICE,
-    cluster: { ...OFFICE.cluster, master: '', maintenance: true, blocked: [], runners: [] },
+    cluster: {
+      ...OFFICE.cluster,
+      master: '',
+      maintenance: true,
+      ...blockedBy('nobody is master'),
+      runners: [],
+    },
   });
   await run.until('runner c: removed');
   run.interrupt();
@@ -146,13 +153,13 @@ test('without a terminal it prints a line for each change', async (t) => {
     (await run.result).out,
     `12:03:11 leader: b (term 3)
 12:03:11 master: a (epoch 2)
-12:03:11 automatic failover: BLOCKED: no other runner is electable
+12:03:11 automatic failover: BLOCKED: no standby would take over if the master failed; cause: no other runner is electable
 12:03:11 leader: nobody
 12:03:11 automatic failover: UNKNOWN: nobody leads
 12:03:11 leader: a (term 4)
 12:03:11 maintenance: on
 12:03:11 master: nobody
-12:03:11 automatic failover: BLOCKED: nobody is master
+12:03:11 automatic failover: BLOCKED: no standby would take over if the master failed; cause: nobody is master
 12:03:11 runner a: removed
 12:03:11 service database of a: removed
 12:03:11 service web of a: removed
@@ -184,7 +191,7 @@ test('-o json prints one view per line', async (t) => {
 
 test('it leaves an elector without a leader for one that has a leader', async (t) => {
   const [first, second] = [await startFake(t, {}), await startFake(t, {})];
-  first.views.write({ ...SHOP, cluster: { ...SHOP.cluster, leader: '' } });
+  first.views.write({ ...SHOP, cluster: { ...SHOP.cluster, ...NO_LEADER } });
   second.views.write({ ...OFFICE, elector: 'b' });
   const config = writeElectors(t, first.address, second.address);
   const run = startKoiAdmin(['watch', '--config', config], { wall: WALL });
@@ -202,7 +209,7 @@ test('it stays with the elector of --elector when that loses its leader', async 
   views.write(SHOP);
   const run = startKoiAdmin(['watch', '--elector', address], { wall: WALL });
   await run.until('leader: b');
-  views.write({ ...SHOP, cluster: { ...SHOP.cluster, leader: '' } });
+  views.write({ ...SHOP, cluster: { ...SHOP.cluster, ...NO_LEADER } });
   await run.until('leader: nobody');
   await delay(LEADERLESS_MAX + 200);
   run.interrupt();

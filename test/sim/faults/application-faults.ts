@@ -51,13 +51,10 @@ function spoilScripts(storm: Storm, runner: SimRunner, service: string): void {
   }
 }
 
-/** F7. A leader of an earlier release does not have this order. */
+/** F7: an administrator restarts a service in place. */
 function orderRestart(storm: Storm, { goesBy, group }: SimRunner, service: string): void {
-  const {
-    leaders: [leader],
-    plan,
-  } = storm.cluster;
-  if (leader === undefined || plan.earlier?.includes(leader.host.name)) return;
+  const [leader] = storm.cluster.leaders;
+  if (leader === undefined) return;
   storm.say(`an administrator restarts ${service} of ${goesBy}`);
   leader.order({ kind: 'restart-service', service, runner: goesBy }, storm.felt, group);
 }

@@ -21,7 +21,6 @@ import { SimLink } from '../network/sim-link.ts';
 import { describeError } from '../simulation/describe-error.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimProcess } from '../simulation/sim-process.ts';
-import { withoutNewFields } from './earlier-release.ts';
 import { ElectorDisk } from './elector-disk.ts';
 import { ElectorServer } from './elector-server.ts';
 import type { Machine } from './machine.ts';
@@ -159,8 +158,7 @@ export class SimElector {
     const { clock } = process;
     const core = new Elector(this.options, record, clock.now());
     const orders = new Map<number, Order>();
-    const feed = (told: Input) => {
-      const input = this.#understood(told);
+    const feed = (input: Input) => {
       if (input.kind === 'message') observer.electorHears(this, input.from, input.message);
       loop.feed(input);
       // Clients never stop asking this elector who is master.
@@ -228,10 +226,6 @@ export class SimElector {
     for (const link of links.values()) link.start();
   }
 
-  #understood<Value>(value: Value): Value {
-    return this.#kit.plan.earlier?.includes(this.host.name) ? withoutNewFields(value) : value;
-  }
-
   /** Wraps the core so that checkers see every step. */
   #watched(core: Elector): Pick<Elector, 'deadline' | 'step'> {
     const { observer } = this.#kit;
@@ -242,7 +236,7 @@ export class SimElector {
       step: (input, now) => {
         const effects = core.step(input, now);
         observer.electorStepped(this);
-        return this.#understood(effects);
+        return effects;
       },
     };
   }

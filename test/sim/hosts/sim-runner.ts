@@ -252,9 +252,8 @@ export class SimRunner {
     const digits = [...this.name].map((letter) => letter.charCodeAt(0)).join('');
     const session = `${this.#sessions}e${digits}`;
     const process = new SimProcess(sim, this.host.clock, random);
-    const suspendFor = plan.earlier?.includes(this.host.name) ? 0 : plan.suspendFor;
     const boot = { machine: this.host.name, id: `${this.host.name}.${this.host.life}` };
-    const own = { name, session, boot, mode, priority, suspendFor };
+    const own = { name, session, boot, mode, priority, suspendFor: plan.suspendFor };
     const options = runnerOptionsOf(plan, this.times, own);
     const record = this.#record && withLease(this.#record, this.deadman.leased);
     const core = new Runner(options, process.clock.now(), record);

@@ -188,8 +188,8 @@ const VALUE_MUTANTS: readonly Mutant[] = [
     rule: 'M10',
     edits: [
       publisher(
-        'report !== undefined && report.bulletin === undefined',
-        'report?.bulletin === undefined',
+        'return report?.bulletin === bulletin.number ?',
+        'return report === undefined || report.bulletin === bulletin.number ?',
       ),
     ],
     story: 'the-first-host-has-an-empty-disk',

@@ -123,13 +123,6 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     promise: 'no confirmed commit is lost',
   },
   {
-    name: 'the first home of a running service is no group',
-    rule: 'M16',
-    edits: [moveRules('[...working, ...begun, ...storing]', 'storing')],
-    story: 'groups-get-their-homes-in-an-upgrade',
-    promise: { mustHold: 'r-e.web is never disturbed' },
-  },
-  {
     name: 'a service moves although it may have been started by hand',
     rule: 'M16',
     edits: [serviceList('!mayRunByHand &&', '')],

@@ -114,10 +114,10 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     promise: IS_NOT_FROZEN,
   },
   {
-    name: 'a primary is suspended under an earlier leader',
-    rule: 'S6',
+    name: 'a primary stays suspended although the leader would not resume it',
+    rule: 'S4',
     edits: [suspension('if (resumableFrom === undefined) return', 'if (false) return')],
-    story: 'under-an-earlier-leader-nothing-is-suspended',
+    story: 'a-suspended-primary-is-not-wanted',
     promise: IS_NOT_FROZEN,
   },
   {

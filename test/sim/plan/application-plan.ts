@@ -23,9 +23,6 @@ export function withApplications(plan: Plan): Plan {
 }
 
 export function drawApplications(plan: Plan, random: Random): Partial<Plan> {
-  const earlierShare = random.oneOf(0, 0, 0.4);
-  const earlier =
-    plan.earlier ?? plan.hosts.filter(() => random.chance(earlierShare)).map(({ name }) => name);
   const applications = ['s2', 's3'].map((name) => ({
     name,
     priority: random.pick([undefined, 5, 20, 20, 30, 30]),
@@ -36,10 +33,10 @@ export function drawApplications(plan: Plan, random: Random): Partial<Plan> {
   const withKeys = (one: ServicePlan) => ({ ...one, onFailure: policies.get(one.name) });
   const hosts = plan.hosts.map(({ runner, ...host }) => {
     const all = [...(runner?.services.slice(0, 1) ?? []), ...applications];
-    const services = earlier.includes(host.name) ? all : all.map(withKeys);
+    const services = all.map(withKeys);
     return { ...host, runner: runner && { ...runner, services } };
   });
   const count = Math.ceil((plan.faultKinds.length * FAULT_SHARE) / (1 - FAULT_SHARE));
   const faultKinds = [...plan.faultKinds, ...Array<FaultKind>(count).fill('spoil-application')];
-  return { hasApplications: true, earlier, hosts, faultKinds };
+  return { hasApplications: true, hosts, faultKinds };
 }

@@ -133,9 +133,7 @@ function withSuspensions(plan: Plan): Plan {
   const random = new Random(plan.seed, 'suspensions');
   if (plan.seed < SUSPENSIONS_FROM || random.chance(0.2)) return plan;
   const suspendFor = random.oneOf(3, 10, 40) * plan.times.masterLease;
-  const earlierShare = random.oneOf(0, 0, 0.4);
-  const earlier = plan.hosts.filter(() => random.chance(earlierShare)).map(({ name }) => name);
-  if (!isDatabaseStorm(plan) || plan.hasTrials) return { ...plan, suspendFor, earlier };
+  if (!isDatabaseStorm(plan) || plan.hasTrials) return { ...plan, suspendFor };
   const services = [
     { name: 's1', priority: 10 },
     { name: 's2', priority: 20 },
@@ -144,7 +142,7 @@ function withSuspensions(plan: Plan): Plan {
     ...host,
     runner: runner && { ...runner, services },
   }));
-  return { ...plan, suspendFor, earlier, hosts, faultKinds: [...plan.faultKinds, ...OUTAGES] };
+  return { ...plan, suspendFor, hosts, faultKinds: [...plan.faultKinds, ...OUTAGES] };
 }
 
 function hasReplica({ seed }: Plan): boolean {

@@ -231,8 +231,6 @@ export interface Plan {
   readonly redis?: RedisPlan | undefined;
   /** S1: for how long a lost lease suspends that service's primary. Absent: it is killed. */
   readonly suspendFor?: number;
-  /** The hosts whose daemons know nothing of suspensions and restarts in place, as those of an earlier release. */
-  readonly earlier?: readonly string[];
   /** D10: its read replicas, by how much they replay late, and whether an administrator edits that list in a storm. */
   readonly replicas?: {
     readonly hosts: readonly string[];

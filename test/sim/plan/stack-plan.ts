@@ -59,11 +59,11 @@ function withFaults(plan: Plan, ...kinds: readonly FaultKind[]): Plan {
 }
 
 /**
- * An ordinary storm with applications, and without hosts of an earlier release. Most of them are calmer than usual,
- * since their own faults need a master that has promoted everything.
+ * An ordinary storm with applications. Most of them are calmer than usual, since their own faults need a master
+ * that has promoted everything.
  */
 function ordinaryStorm(drawn: Plan, random: Random): Plan {
-  const plan = { ...withDatabase(vary(drawn)), earlier: [] };
+  const plan = withDatabase(vary(drawn));
   const { manners, times } = plan;
   const calmer = {
     manners: { ...manners, hangs: 0, fails: 0 },

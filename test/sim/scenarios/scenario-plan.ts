@@ -46,7 +46,6 @@ const DEFAULTS = {
   'read-replicas': '',
   delay: '0s',
   suspend: '',
-  earlier: '',
   seed: '1',
 } as const;
 
@@ -130,7 +129,6 @@ export function parseCluster(line: Line): ScenarioPlan {
     hasMirror: flags.has('mirror'),
     redis: wish.redis(),
     ...(wish.value('suspend') !== '' && { suspendFor: wish.duration('suspend') }),
-    earlier: wish.list('earlier'),
     unasked: flags.has('unasked'),
     replicas: {
       hosts: wish.list('read-replicas'),

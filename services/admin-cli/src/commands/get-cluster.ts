@@ -88,7 +88,7 @@ function checkLineOf(cluster: Cluster | undefined) {
   const reasons = failoverObstacles(cluster);
   const warnings = cluster.warnings.map((text) => `; warning: ${asClause(text)}`).join('');
   if (state === VerdictState.BLOCKED) {
-    const why = blockedParts(verdict, reasons).join('; ');
+    const why = blockedParts(verdict).join('; ');
     return { text: `BLOCKED: ${why}${warnings}`, exit: EXIT.REFUSED };
   }
   if (state === VerdictState.DOWN) {

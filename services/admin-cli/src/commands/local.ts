@@ -13,6 +13,7 @@ import { isWide } from '@koi/lib/terminal/answer';
 import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { askDaemons } from '../electors/ask-elector.ts';
+import { refuseOutdated } from '../electors/outdated-daemon.ts';
 import { formatAge, formatTimeToSecond, roleSpan, runnerStateSpan } from '../render/format.ts';
 import { serviceRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
@@ -21,6 +22,7 @@ import { print } from '../render/print.ts';
 export const run: Run = async (session) => {
   const answers = askDaemons(session, undefined, (client, call) => client.getLocal({}, call));
   for await (const response of answers) {
+    refuseOutdated(`host ${response.name}`, response.version);
     print(session, GetLocalResponseSchema, response, daemonPage(response, isWide(session)), 0);
   }
 };

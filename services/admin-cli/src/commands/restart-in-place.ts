@@ -113,7 +113,6 @@ function failed(subject: string, cause: string, { name }: Runner) {
 function unconfirmed(service: string, runner: string) {
   return refused(
     `${runner} has not confirmed the restart of ${service}`,
-    `if that host runs an earlier release of koi-runner, upgrade it, or use \`koi-admin restart ${runner}\``,
-    'otherwise the request was lost, for example because the leader changed: run the command again',
+    'the request was lost, for example because the leader changed: run the command again',
   );
 }

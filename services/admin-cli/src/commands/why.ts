@@ -1,7 +1,6 @@
 // `koi-admin why`: explains who is master and by which rule, who would be next, and what each failure would cause.
 import type { Candidate, ExplainResponse, Forecast } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Event, Rejection } from '@koi/gen/koi/cluster/v1/event_pb';
-import { earlierVerdict } from '@koi/lib/protocol/shown-verdict';
 import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { showAnswer } from '../electors/ask-elector.ts';
@@ -23,7 +22,7 @@ export const run: Run<{ epoch?: bigint; group?: string }> = (session, [runner = 
  * Returns the text output of `why`. `past`: the user asked for an earlier epoch, so the current verdict is left out.
  */
 function whyPage(response: ExplainResponse, runner: string, past: boolean, wide: boolean): Page {
-  const { text, decision, events, candidates, waiting, blocked, leaseReserve } = response;
+  const { text, decision, events, candidates, waiting, blocked, leaseReserve, verdict } = response;
   const concerned = (name: string) => runner === '' || name === runner;
   const forecasts = response.forecasts
     .filter(({ subject, master }) => concerned(subject) || concerned(master))
@@ -31,8 +30,6 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
   const rejected = decision?.rejected.filter((one) => concerned(one.runner)) ?? [];
   const next = runner === '' ? candidates.find((one) => one.electable && !one.master) : undefined;
   const runners = candidates.map((one) => candidateRow(one, one === next, wide));
-  const services = candidates.find(({ master }) => master)?.services ?? [];
-  const verdict = response.verdict ?? earlierVerdict(response.master, blocked, services);
   const withRules = past || wide;
   const losers = rejected.map((one) =>
     withRules ? rejectionRow(one) : { cells: [one.runner, one.reason] },
@@ -51,9 +48,9 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
       (wide || leaseReserve.tight) &&
       span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
     response.advice !== '' && span(`advice: ${response.advice}`, 'warning'),
-    ...warningLines(response.warnings, verdict.outages),
+    ...warningLines(response.warnings, verdict?.outages ?? []),
     waiting !== '' &&
-      (past || !verdict.reasons?.[0]?.endsWith(waiting)) &&
+      (past || !verdict?.reasons[0]?.endsWith(waiting)) &&
       span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),
     ...section(
@@ -62,7 +59,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     ),
     // These lines are long and do not answer the question, so they follow the explanation.
     ...memoryLines(response.safeguards),
-    ...(past ? [] : verdictLines(verdict, blocked, response.takeover)),
+    ...(past || verdict === undefined ? [] : verdictLines(verdict, blocked, response.takeover)),
   ];
 }
 

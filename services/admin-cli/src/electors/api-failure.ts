@@ -80,20 +80,6 @@ export function refusesCaller(error: unknown): boolean {
 }
 
 /**
- * Returns the failure to report if the caller has a read-only certificate (`isReader`) and the elector has not accepted
- * it, otherwise undefined. Another elector may accept the certificate.
- */
-export function rejectedReaderFailure(error: unknown, isReader: boolean): Failure | undefined {
-  if (!isReader || !(error instanceof KoiError) || error.reason !== 'PEER_UNAUTHENTICATED')
-    return undefined;
-  return refused(
-    error.message,
-    SEE_CERTIFICATES,
-    'if your certificate is valid, upgrade koi on the electors: earlier releases do not accept read-only certificates',
-  );
-}
-
-/**
  * Returns the failure "this host's elector does not answer" if another elector has denied permission after the local
  * socket was unreachable, otherwise undefined. Root needs a certificate only without the socket, so that is the real
  * cause.

@@ -48,7 +48,7 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
   const verdict = verdictIn(whole, group);
   const { master, epoch, maintenance, manual, target, warnings, waiting } = cluster;
   // A wait without an end is the verdict's cause. Only this line can say how long another one takes.
-  const isCause = cluster.waitingFor === undefined && verdict.reasons?.[0]?.endsWith(waiting);
+  const isCause = cluster.waitingFor === undefined && verdict.reasons[0]?.endsWith(waiting);
   const showsWait = waiting !== '' && !isCause;
   const name = master === '' ? span('nobody', 'bad') : span(master, 'good');
   return [

@@ -1,8 +1,7 @@
 // Puts the elector's verdict into words.
 import { type Duration, durationMs } from '@bufbuild/protobuf/wkt';
-import { VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { type Verdict, VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { describeEstimate } from '@koi/lib/base/time';
-import type { ShownVerdict } from '@koi/lib/protocol/shown-verdict';
 import { asClause } from '@koi/lib/terminal/command-failure';
 import { type Line, line, span } from '@koi/lib/terminal/page';
 
@@ -13,7 +12,7 @@ const TITLE = 'automatic failover: ';
  * or the estimated `takeover` time.
  */
 export function verdictLines(
-  verdict: ShownVerdict,
+  verdict: Verdict,
   obstacles: readonly string[],
   takeover?: Duration,
 ): readonly Line[] {
@@ -23,7 +22,7 @@ export function verdictLines(
     case VerdictState.READY:
       return [line(TITLE, span('READY', 'good'), time)];
     case VerdictState.BLOCKED: {
-      const [first = '', ...details] = blockedParts(verdict, obstacles);
+      const [first = '', ...details] = blockedParts(verdict);
       return [[span(TITLE), ...blockedLine(verdict, first)], ...details.map(indented)];
     }
     case VerdictState.DOWN: {
@@ -39,27 +38,21 @@ export function verdictLines(
   }
 }
 
-/**
- * Returns what follows BLOCKED: its meaning, the main cause with its remedy, and each further reason. An elector of an
- * earlier release sends no meaning, so its first obstacle takes that place.
- */
-export function blockedParts(
-  { meaning, reasons = [], remedy, reason }: ShownVerdict,
-  obstacles: readonly string[],
-): readonly string[] {
-  const [main = reason, ...others] = (meaning ? reasons : obstacles).map(asClause);
-  const first = meaning ? [meaning, `cause: ${main}`] : [main];
+/** Returns what follows BLOCKED: its meaning, the main cause with its remedy, and each further reason. */
+export function blockedParts({ meaning, reasons, remedy, reason }: Verdict): readonly string[] {
+  const [main = reason, ...others] = reasons.map(asClause);
   return [
-    ...first,
+    meaning,
+    `cause: ${main}`,
     ...(remedy ? [`remedy: ${remedy}`] : []),
     ...others.map((text) => `also: ${text}`),
   ];
 }
 
-/** Red is kept for an outage, and for a verdict that may be one. */
-function blockedLine({ impact }: ShownVerdict, text: string): Line {
+/** Red is kept for an outage. */
+function blockedLine({ impact }: Verdict, text: string): Line {
   if (impact === VerdictImpact.NOT_SERVING) return line(span(`BLOCKED: ${text}`, 'bad'));
-  return line(span('BLOCKED', impact ? 'warning' : 'bad'), `: ${text}`);
+  return line(span('BLOCKED', 'warning'), `: ${text}`);
 }
 
 function indented(text: string): Line {
@@ -70,11 +63,11 @@ function indented(text: string): Line {
  * Returns a line with the verdict on the whole cluster if a group makes it worse than the verdict on the services in no
  * group. Otherwise returns false, which a page skips.
  */
-export function worseGroupLine(whole: ShownVerdict, ungrouped: ShownVerdict): Line | false {
+export function worseGroupLine(whole: Verdict, ungrouped: Verdict): Line | false {
   const { state, impact, meaning, reason } = whole;
   if (state === ungrouped.state && impact === ungrouped.impact) return false;
   if (state === VerdictState.DOWN) return line(span('DOWN', 'bad'), `: ${reason}`);
-  return blockedLine(whole, meaning ? `${meaning}; cause: ${reason}` : reason);
+  return blockedLine(whole, `${meaning}; cause: ${reason}`);
 }
 
 /** Returns a line for each warning that does not just repeat one of the outages. */
@@ -84,10 +77,7 @@ export function warningLines(warnings: readonly string[], outages: readonly stri
     .map((text) => span(`warning: ${text}`, 'warning'));
 }
 
-/**
- * Returns the clause ", a takeover would take about …" for the longest of these times. Empty if one is missing, as from
- * an earlier release.
- */
+/** Returns the clause ", a takeover would take about …" for the longest of these times. Empty if one is unknown. */
 export function takeoverClause(...times: readonly (Duration | undefined)[]): string {
   const known = times.filter((time) => time !== undefined).map(durationMs);
   if (known.length < times.length) return '';

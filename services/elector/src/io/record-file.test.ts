@@ -130,7 +130,7 @@ test('C3: a damaged file is refused with its name and what to do', async (t) => 
   t.is((await readRecord(directory)).grantedTerm, 0);
 });
 
-test('a record with service groups has a format that earlier versions refuse', (t) => {
+test('a record with service groups has the second format', (t) => {
   const { charter: _, ...rest } = record(7);
   const charter = { ...foundingCharter(), groups: { web: foundingRole() }, groupEpoch: 3 };
   const text = encodeRecord({ ...rest, charter });

@@ -24,10 +24,7 @@ const FILE_MODE = 0o600;
 /** The format number in the first line of the file. */
 const FORMAT = 1;
 
-/**
- * The format number while the charter has service groups. Versions of koi that would drop the groups refuse to
- * start with it.
- */
+/** The format number while the charter has service groups. */
 const GROUPS_FORMAT = 2;
 
 const EMPTY: ElectorRecord = { grantedTerm: 0, grantedTo: undefined, charter: undefined };

@@ -35,7 +35,7 @@ test('K6: a first comparison is awaited for a minute, and then koi says why ther
   t.regex(standby[1]?.text ?? '', /the master a, which has not sent/);
 });
 
-test('K6: a master of an earlier release, which lists no units, holds a standby up only briefly', (t) => {
+test('K6: a master with koi 0.3.0, which lists no units, holds a standby up only briefly', (t) => {
   const findings = { ...NEW, hasOnlyUnits: true };
   t.like(standbyOf('a').checksOf(findings, 9_000).standby, [{ untried: true }]);
   for (const now of [11_000, 80_000])

@@ -23,7 +23,7 @@ export interface ComparisonFindings {
   readonly own: readonly Check[];
   /** The checks against a master's manifest. Undefined: this host has had none since it was master. */
   readonly compared: readonly Check[] | undefined;
-  /** Whether the service has no key `same`. A master of an earlier release then sends no manifest. */
+  /** Whether the service has no key `same`. A master with koi 0.3.0 then sends no manifest. */
   readonly hasOnlyUnits?: boolean;
   /** Why the last survey has failed. Empty: it has not. */
   readonly problem: string;

@@ -215,7 +215,7 @@ for (const [priority, state] of [
   });
 }
 
-test('M17: two services that an earlier release has started both continue', async (t) => {
+test('M17: two services that are running already both continue', async (t) => {
   const group = new Group(new HostResources(NO_DISK));
   group.trial.folder(COPY, WEB);
   group.trial.assign();
@@ -226,7 +226,7 @@ test('M17: two services that an earlier release has started both continue', asyn
   t.regex(group.log.join(), /Both keep running/);
 });
 
-test('M17: two equal workers of one group both start after a boot, as in earlier releases', async (t) => {
+test('M17: two equal workers of one group both start after a boot', async (t) => {
   const settings = {
     agent: '/agents/command',
     shared: [],

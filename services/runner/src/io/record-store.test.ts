@@ -145,21 +145,16 @@ test('the file has the lease under the key that every release reads and writes',
   t.is(record.mandate.epoch, 1);
 });
 
-test('the file has null in each empty field that ef68232 and older require', async (t) => {
+test('a field that version 0.3.0 has stored as null is read as empty', async (t) => {
   const directory = await directoryOf(t);
-  const stored = async (trial: Trial) => {
-    const last = trial.effects.findLast((effect) => effect.kind === 'record');
-    if (last)
-      new RecordStore(directory, { now: () => 0, uptime: () => 0, boot: 'b' }).keep(last.record);
-    return JSON.parse(await readFile(join(directory, 'record.json'), 'utf8')).record;
-  };
-  const unassigned = new Trial();
-  unassigned.folder(definition('web'));
-  t.like(await stored(unassigned), { mandate: { told: null }, recovery: { counter: null } });
-  t.like(await stored(Trial.standby(definition('web'))), {
-    mandate: { told: { master: null } },
-    services: [{ definition: { priority: null }, running: null }],
-  });
+  const store = new RecordStore(directory, { now: () => 0, uptime: () => 0, boot: 'b' });
+  store.keep(someRecord());
+  const path = join(directory, 'record.json');
+  const stored = JSON.parse(await readFile(path, 'utf8'));
+  stored.record.mandate.told = null;
+  stored.record.services[0].running = null;
+  await writeFile(path, JSON.stringify(stored));
+  t.like(store.read().record, { lease: { told: undefined }, services: [{ running: undefined }] });
 });
 
 test('M4: a record of the first version has no demoteGrace, and gets the lowest one', async (t) => {

@@ -109,7 +109,7 @@ export class RecordStore {
   #translate(found: RunnerRecord): Pick<FoundRecord, 'record' | 'places'> {
     const { now, uptime } = this.#clocks;
     const renewed = withLease(found, readLease(this.#directory));
-    // The first version did not store `demoteGrace`. No other host can have waited for less than the minimum.
+    // Records of commit f2c254d have no `demoteGrace`. No other host can have waited for less than the minimum.
     const { demoteGrace = DEMOTE_GRACE_MIN } = renewed.lease;
     const timed = { ...renewed, lease: { ...renewed.lease, demoteGrace } };
     const definitions: readonly Partial<FolderEntry>[] = found.services.map(
@@ -167,22 +167,9 @@ const TIMES: ReadonlySet<string> = new Set([
   'forgetAt',
 ]);
 
-/**
- * Returns a record in its stored form. Five fields are null if they have no value: after a downgrade, ef68232 and older
- * refuse a record that lacks one. A replacer of JSON.stringify would be called for each field of each service.
- */
-function encodeRecord({ lease, recovery, services, ...rest }: RunnerRecord): object {
-  const told = lease.told && { ...lease.told, master: lease.told.master ?? null };
-  return {
-    mandate: { ...encodeTimes(lease), told: told ?? null },
-    recovery: { ...encodeTimes(recovery), counter: recovery.counter ?? null },
-    ...rest,
-    services: services.map((service) => ({
-      ...service,
-      definition: { ...service.definition, priority: service.definition.priority ?? null },
-      running: service.running ?? null,
-    })),
-  };
+/** Returns a record in its stored form. A replacer of JSON.stringify would be called for each field of each service. */
+function encodeRecord({ lease, recovery, ...rest }: RunnerRecord): object {
+  return { mandate: encodeTimes(lease), recovery: encodeTimes(recovery), ...rest };
 }
 
 /** Replaces infinite times by words. */
@@ -196,7 +183,7 @@ function encodeTimes(part: object): object {
   );
 }
 
-/** A reviver for JSON.parse that restores empty fields and infinite times. */
+/** A reviver for JSON.parse that restores infinite times. Up to version 0.3.0, some empty fields were stored as null. */
 function decode(key: string, value: unknown): unknown {
   if (value === null) return undefined;
   if (typeof value !== 'string' || !TIMES.has(key)) return value;

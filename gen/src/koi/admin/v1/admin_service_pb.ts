@@ -411,7 +411,7 @@ export type Candidate = Message<"koi.admin.v1.Candidate"> & {
   services: Service[];
 
   /**
-   * When its host last served as master. Absent: it has not reported, or it or the leader has an earlier version of koi.
+   * When its host last served as master. Absent: it has not reported.
    *
    * @generated from field: koi.cluster.v1.TrackRecord track_record = 9;
    */
@@ -601,7 +601,7 @@ export type ExplainResponse = Message<"koi.admin.v1.ExplainResponse"> & {
   advice: string;
 
   /**
-   * The verdict on these services. Absent: the present is not explained, or the elector has an earlier version of koi.
+   * The verdict on these services. Absent: the present is not explained.
    *
    * @generated from field: koi.cluster.v1.Verdict verdict = 16;
    */
@@ -623,7 +623,7 @@ export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
   messageDesc(file_koi_admin_v1_admin_service, 15);
 
 /**
- * What protects a host if it hangs or lacks memory. A daemon that is not heard, or has an earlier version of koi, adds nothing.
+ * What protects a host if it hangs or lacks memory. A daemon that is not heard adds nothing.
  *
  * @generated from message koi.admin.v1.Safeguards
  */

@@ -97,7 +97,7 @@ export type Elector = Message<"koi.cluster.v1.Elector"> & {
   certificateExpiry?: Timestamp | undefined;
 
   /**
-   * Its build of koi. Absent: it is not connected to the answering elector, or that one has version 0.1.0.
+   * Its build of koi. Absent: it is not connected to the answering elector.
    *
    * @generated from field: koi.cluster.v1.Build build = 11;
    */
@@ -249,7 +249,7 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
 
   /**
    * About how long it would take from the death of the master's host until all services of the successor are promoted. It
-   * counts as an age for WatchCluster. Absent: `blocked` has a reason, or the elector has an earlier version of koi.
+   * counts as an age for WatchCluster. Absent: `blocked` has a reason.
    *
    * @generated from field: google.protobuf.Duration takeover = 19;
    */
@@ -270,7 +270,7 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
   givenUp: string;
 
   /**
-   * The verdict on all services, also those in groups: the worst one. Absent: the elector has an earlier version of koi.
+   * The verdict on all services, also those in groups: the worst one.
    *
    * @generated from field: koi.cluster.v1.Verdict verdict = 22;
    */
@@ -571,7 +571,7 @@ export type Group = Message<"koi.cluster.v1.Group"> & {
   givenUp: string;
 
   /**
-   * The verdict on this group. Absent: the elector has an earlier version of koi.
+   * The verdict on this group.
    *
    * @generated from field: koi.cluster.v1.Verdict verdict = 14;
    */
@@ -702,7 +702,7 @@ export const VerdictStateSchema: GenEnum<VerdictState> = /*@__PURE__*/
  */
 export const VerdictImpact = {
   /**
-   * The state is another one, or the elector has an earlier version of koi.
+   * The state is another one.
    *
    * @generated from enum value: VERDICT_IMPACT_UNSPECIFIED = 0;
    */

@@ -161,7 +161,7 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
   address: string;
 
   /**
-   * Whether runner.fence can be run. Absent: the runner is not heard, or it or the leader has an earlier version of koi.
+   * Whether runner.fence can be run. Absent: the runner is not heard.
    *
    * @generated from field: optional bool fence_hook = 20;
    */
@@ -175,7 +175,7 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
   watchdog?: Watchdog | undefined;
 
   /**
-   * Its build of koi. Absent: it is not connected to the answering elector, or that one has version 0.1.0.
+   * Its build of koi. Absent: it is not connected to the answering elector.
    *
    * @generated from field: koi.cluster.v1.Build build = 22;
    */
@@ -189,7 +189,7 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
   slowTakedown?: SlowTakedown | undefined;
 
   /**
-   * When its host last served as master, by its last report. Absent: it or the leader has an earlier version of koi.
+   * When its host last served as master, by its last report. Absent: it has not reported.
    *
    * @generated from field: koi.cluster.v1.TrackRecord track_record = 24;
    */
@@ -282,15 +282,14 @@ export const SlowTakedownSchema: GenMessage<SlowTakedown> = /*@__PURE__*/
  */
 export type Build = Message<"koi.cluster.v1.Build"> & {
   /**
-   * The version of koi: "0.2.0".
+   * The version of koi: "0.3.0".
    *
    * @generated from field: string version = 1;
    */
   version: string;
 
   /**
-   * The first 12 digits of the commit, and "-dirty" if the sources had changes. Empty: the build does not know its commit,
-   * as none of version 0.1.0 does.
+   * The first 12 digits of the commit, and "-dirty" if the sources had changes. Empty: the build does not know its commit.
    *
    * @generated from field: string commit = 2;
    */

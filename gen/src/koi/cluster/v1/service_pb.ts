@@ -140,7 +140,7 @@ export type Service = Message<"koi.cluster.v1.Service"> & {
 
   /**
    * Its agent and the settings that are not at their defaults, each as NAME=DIGEST, with spaces between them. A digest has four
-   * hex digits: enough to notice a difference, too few to reveal a value. Absent: the runner has an earlier version of koi.
+   * hex digits: enough to notice a difference, too few to reveal a value.
    *
    * @generated from field: optional string digests = 17;
    */
@@ -452,7 +452,7 @@ export type Replication = Message<"koi.cluster.v1.Replication"> & {
   commits: CommitPolicy;
 
   /**
-   * On a primary: the hosts that keep up with it. On a sealed standby: the in-sync set that an earlier version of koi has left.
+   * On a primary: the hosts that keep up with it. On a sealed standby: the list of hosts that its service has stored.
    *
    * @generated from field: repeated string replicas = 4;
    */

@@ -479,8 +479,8 @@ export type ElectorRecord = Message<"koi.election.v1.ElectorRecord"> & {
   charter?: Charter | undefined;
 
   /**
-   * How long the elector's grants may matter after a restart, even if the configuration has changed. Absent: an earlier
-   * version of koi wrote the record.
+   * How long the elector's grants may matter after a restart, even if the configuration has changed. Absent: the record
+   * has the oldest format.
    *
    * @generated from field: koi.election.v1.GrantReach reach = 4;
    */
@@ -558,7 +558,7 @@ export const HomeStage = {
   ARRIVING: 3,
 
   /**
-   * Several groups ran the service under an earlier release, and all may continue.
+   * Several groups ran the service before it had a home, and all may continue.
    *
    * @generated from enum value: HOME_STAGE_SHARED = 4;
    */

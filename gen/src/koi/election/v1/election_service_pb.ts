@@ -264,7 +264,7 @@ export type Introduction = Message<"koi.election.v1.Introduction"> & {
   protocol: number;
 
   /**
-   * Its version of koi, for people.
+   * Its version of koi. Versions before 0.3.0 are refused.
    *
    * @generated from field: string version = 4;
    */
@@ -286,7 +286,7 @@ export type Introduction = Message<"koi.election.v1.Introduction"> & {
   charter?: Charter | undefined;
 
   /**
-   * Whether its version of koi knows groups of services. An elector that does not would drop them from the charter.
+   * Always true. An elector of 0.3.0 whose charter has groups of services refuses a caller without it.
    *
    * @generated from field: bool knows_groups = 7;
    */
@@ -447,7 +447,7 @@ export type Heartbeat = Message<"koi.election.v1.Heartbeat"> & {
   sinceAway?: Duration | undefined;
 
   /**
-   * What a takeover would need of the sender's host. Absent: the sender has an earlier version of koi.
+   * What a takeover would need of the sender's host. Absent: it is not known yet.
    *
    * @generated from field: koi.election.v1.HostCondition condition = 6;
    */
@@ -518,7 +518,7 @@ export type HostCondition = Message<"koi.election.v1.HostCondition"> & {
   memoryProblem?: string | undefined;
 
   /**
-   * The faults of its links to other electors. Empty: it knows of none, or has an earlier version of koi.
+   * The faults of its links to other electors. Empty: it knows of none.
    *
    * @generated from field: repeated koi.link.v1.LinkFault link_faults = 8;
    */
@@ -868,8 +868,7 @@ export type Heard = Message<"koi.election.v1.Heard"> & {
   round: bigint;
 
   /**
-   * Whether the sender needs only every fifth heartbeat now, because it leads or hears a leader (rule P11). Earlier versions of
-   * koi need all.
+   * Whether the sender needs only every fifth heartbeat now, because it leads or hears a leader (rule P11).
    *
    * @generated from field: bool fewer = 2;
    */

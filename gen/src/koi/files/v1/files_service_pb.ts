@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file koi/files/v1/files_service.proto.
  */
 export const file_koi_files_v1_files_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvZmlsZXMvdjEvZmlsZXNfc2VydmljZS5wcm90bxIMa29pLmZpbGVzLnYxIoIBChJMaXN0Q2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSCwoDbG9nGAIgASgJEg4KBm51bWJlchgDIAEoBBIQCghjb21wbGV0ZRgEIAEoCBIMCgRidXN5GAUgASgIEg8KB3Ryb3VibGUYBiABKAkSDwoHZmV0Y2hlZBgHIAEoBCKxAgoTTGlzdENoYW5nZXNSZXNwb25zZRILCgNsb2cYASABKAkSDgoGbnVtYmVyGAIgASgEEhIKCmV2ZXJ5dGhpbmcYAyABKAgSDwoHZW50cmllcxgEIAMoDBINCgV0cmVlcxgFIAMoDBIPCgdyZW1vdmVkGAYgAygMEhYKDmNvbXBsZXRlX3VudGlsGAcgASgEEhcKD2luaGVyaXRlZF9lcG9jaBgIIAEoBBIXCg9pbmhlcml0ZWRfdW50aWwYCSABKAQSDgoGb3duZXJzGAogAygJEhIKCmFkb3B0ZWRfYXQYCyABKAQSDwoHZXhjbHVkZRgMIAMoCRIQCgh3aXRoaGVsZBgNIAMoDBInCgdsaW5lYWdlGA4gAygLMhYua29pLmZpbGVzLnYxLkFuY2VzdG9yIk0KCEFuY2VzdG9yEg0KBWVwb2NoGAEgASgEEg0KBXVudGlsGAIgASgEEg4KBnByb3ZlbhgDIAEoCBITCgtoYW5kZWRfb3ZlchgEIAEoCCI9CgtDb3B5UmVxdWVzdBINCgVlcG9jaBgBIAEoBBIRCglkaXJlY3RvcnkYAiABKAwSDAoEZGF0YRgDIAEoDCIcCgxDb3B5UmVzcG9uc2USDAoEZGF0YRgBIAEoDCI1ChVDb25maXJtQ2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSDQoFcGF0aHMYAiADKAwiKQoWQ29uZmlybUNoYW5nZXNSZXNwb25zZRIPCgdjaGFuZ2VkGAEgAygIMoICCgxGaWxlc1NlcnZpY2USUgoLTGlzdENoYW5nZXMSIC5rb2kuZmlsZXMudjEuTGlzdENoYW5nZXNSZXF1ZXN0GiEua29pLmZpbGVzLnYxLkxpc3RDaGFuZ2VzUmVzcG9uc2USQQoEQ29weRIZLmtvaS5maWxlcy52MS5Db3B5UmVxdWVzdBoaLmtvaS5maWxlcy52MS5Db3B5UmVzcG9uc2UoATABElsKDkNvbmZpcm1DaGFuZ2VzEiMua29pLmZpbGVzLnYxLkNvbmZpcm1DaGFuZ2VzUmVxdWVzdBokLmtvaS5maWxlcy52MS5Db25maXJtQ2hhbmdlc1Jlc3BvbnNlYgZwcm90bzM");
+  fileDesc("CiBrb2kvZmlsZXMvdjEvZmlsZXNfc2VydmljZS5wcm90bxIMa29pLmZpbGVzLnYxIoIBChJMaXN0Q2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSCwoDbG9nGAIgASgJEg4KBm51bWJlchgDIAEoBBIQCghjb21wbGV0ZRgEIAEoCBIMCgRidXN5GAUgASgIEg8KB3Ryb3VibGUYBiABKAkSDwoHZmV0Y2hlZBgHIAEoBCKvAgoTTGlzdENoYW5nZXNSZXNwb25zZRILCgNsb2cYASABKAkSDgoGbnVtYmVyGAIgASgEEhIKCmV2ZXJ5dGhpbmcYAyABKAgSDwoHZW50cmllcxgEIAMoDBINCgV0cmVlcxgFIAMoDBIPCgdyZW1vdmVkGAYgAygMEhYKDmNvbXBsZXRlX3VudGlsGAcgASgEEhcKD2luaGVyaXRlZF9lcG9jaBgIIAEoBBIXCg9pbmhlcml0ZWRfdW50aWwYCSABKAQSDgoGb3duZXJzGAogAygJEg8KB2V4Y2x1ZGUYDCADKAkSEAoId2l0aGhlbGQYDSADKAwSJwoHbGluZWFnZRgOIAMoCzIWLmtvaS5maWxlcy52MS5BbmNlc3RvckoECAsQDFIKYWRvcHRlZF9hdCJNCghBbmNlc3RvchINCgVlcG9jaBgBIAEoBBINCgV1bnRpbBgCIAEoBBIOCgZwcm92ZW4YAyABKAgSEwoLaGFuZGVkX292ZXIYBCABKAgiPQoLQ29weVJlcXVlc3QSDQoFZXBvY2gYASABKAQSEQoJZGlyZWN0b3J5GAIgASgMEgwKBGRhdGEYAyABKAwiHAoMQ29weVJlc3BvbnNlEgwKBGRhdGEYASABKAwiNQoVQ29uZmlybUNoYW5nZXNSZXF1ZXN0Eg0KBWVwb2NoGAEgASgEEg0KBXBhdGhzGAIgAygMIikKFkNvbmZpcm1DaGFuZ2VzUmVzcG9uc2USDwoHY2hhbmdlZBgBIAMoCDKCAgoMRmlsZXNTZXJ2aWNlElIKC0xpc3RDaGFuZ2VzEiAua29pLmZpbGVzLnYxLkxpc3RDaGFuZ2VzUmVxdWVzdBohLmtvaS5maWxlcy52MS5MaXN0Q2hhbmdlc1Jlc3BvbnNlEkEKBENvcHkSGS5rb2kuZmlsZXMudjEuQ29weVJlcXVlc3QaGi5rb2kuZmlsZXMudjEuQ29weVJlc3BvbnNlKAEwARJbCg5Db25maXJtQ2hhbmdlcxIjLmtvaS5maWxlcy52MS5Db25maXJtQ2hhbmdlc1JlcXVlc3QaJC5rb2kuZmlsZXMudjEuQ29uZmlybUNoYW5nZXNSZXNwb25zZWIGcHJvdG8z");
 
 /**
  * The state of a standby.
@@ -64,7 +64,7 @@ export type ListChangesRequest = Message<"koi.files.v1.ListChangesRequest"> & {
 
   /**
    * While it is busy with removals: the number up to which it has the new files of the master's present list. The answer then
-   * has the later changes. koi 0.2.0 ignores this.
+   * has the later changes.
    *
    * @generated from field: uint64 fetched = 7;
    */
@@ -155,13 +155,6 @@ export type ListChangesResponse = Message<"koi.files.v1.ListChangesResponse"> & 
   owners: string[];
 
   /**
-   * Only from koi 0.2.0: when the master last declared a directory complete, by its clock. It may lack any file of an older copy.
-   *
-   * @generated from field: uint64 adopted_at = 11;
-   */
-  adoptedAt: bigint;
-
-  /**
    * The master's setting `exclude`.
    *
    * @generated from field: repeated string exclude = 12;
@@ -176,7 +169,7 @@ export type ListChangesResponse = Message<"koi.files.v1.ListChangesResponse"> & 
   withheld: Uint8Array[];
 
   /**
-   * The epochs from which the master's files descend, the latest first. Empty: the master has koi 0.2.0.
+   * The epochs from which the master's files descend, the latest first.
    *
    * @generated from field: repeated koi.files.v1.Ancestor lineage = 14;
    */

@@ -2,8 +2,7 @@
 
 /**
  * Returns the timeline's sentence for an election, as in "b is promoted (epoch 7): REASON". It starts with `why`, which
- * says how the last master went down, and is empty if there was none. Electors of earlier releases parse the reason
- * from this wording.
+ * says how the last master went down, and is empty if there was none.
  */
 export function describeChoice(why: string, name: string, epoch: number, reason: string): string {
   const before = why === '' ? '' : `${why}; `;

@@ -62,7 +62,7 @@ export function firstHome(service: string, groups: readonly GroupFacts[]): NewHo
       .flatMap(([, { services }]) => services.filter(({ name }) => name === service));
   const working = groups.filter((group) => instancesIn(group).some((one) => one.promotable));
   const replicating = groups.filter((group) => setOf(service, group) !== undefined);
-  // Earlier releases ran these as separate services, and an upgrade must stop neither.
+  // A charter that was stored without homes may have these as separate services, and neither must be stopped.
   if (working.length > 1 || replicating.length > 1)
     return { service, group: MAIN, from: MAIN, stage: 'shared' };
   const begun = groups.filter((group) => instancesIn(group).some((one) => one.state !== 'stopped'));

@@ -22,9 +22,6 @@ export function withMovedData(charter: Charter, { service, from, group }: Home):
     inSync: inSync.filter((one) => !isMoved(one)),
   });
   const emptied = withRole(charter, from, without(source));
-  const numberIn = ({ inSync }: Role) => inSync.find(isMoved)?.number ?? 0;
-  // A runner of an earlier release does not wait, so its primary may have begun in the new group already.
-  if (numberIn(target) > numberIn(source)) return emptied;
   const sets = source.inSync
     .filter(isMoved)
     .map((set) => ({ ...set, next: [], end: undefined, number: nextSetNumber(charter) }));

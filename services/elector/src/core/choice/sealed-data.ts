@@ -283,7 +283,7 @@ export function emptySet(service: string, members: readonly string[] = []): InSy
 
 /**
  * Returns the number for an in-sync set that changes now: the charter's next revision. No earlier set has that number,
- * even if an earlier release has dropped all sets.
+ * even if the charter has lost its sets.
  */
 export function nextSetNumber({ revision }: Charter): number {
   return revision + 1;
@@ -296,8 +296,9 @@ function wantedSeals(input: SealInput): readonly SealQuorum[] {
 }
 
 /**
- * Returns sets for the services that have data although the charter has no set: an earlier release did not keep one.
- * Its agent may have stored a list of members. If a host still runs that release, its services decide by themselves.
+ * Returns sets for the services that have data although the charter has no set, as in a record of commit ef68232. Their
+ * agents may have stored a list of members. Returns none if such a service reports no replication on some host, because
+ * it could not seal there.
  */
 function unrecordedSets(input: SealInput): readonly SealQuorum[] {
   const { charter, roster, now } = input;
@@ -308,9 +309,9 @@ function unrecordedSets(input: SealInput): readonly SealQuorum[] {
   for (const { service } of charter.inSync) names.delete(service);
   // M16: the set of a service that has moved away is in its new group.
   for (const service of foreignServices(charter)) names.delete(service);
-  const isEarlier = ({ name, data, replication }: ServiceReport) =>
+  const cannotSeal = ({ name, data, replication }: ServiceReport) =>
     names.has(name) && data !== undefined && replication === undefined;
-  if (services.some(isEarlier)) return [];
+  if (services.some(cannotSeal)) return [];
   return [...names].map((name) => {
     const left = sealed.find((service) => service.name === name);
     const { replicas = [], commits = 'available' } = left?.replication ?? {};

@@ -87,7 +87,7 @@ type Measured = Pick<ReportedEntry, 'report' | 'readings'>;
 
 /**
  * Returns the values of `COMPARED_CHECKS` in which two hosts differ, unless that is intended. A missing value is no
- * difference: the host may have an earlier release.
+ * difference: the host may not have measured it yet.
  */
 export function differingValues(host: Measured, model: Measured) {
   const current = model.readings?.all.filter(({ service }) =>

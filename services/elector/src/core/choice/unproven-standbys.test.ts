@@ -32,9 +32,13 @@ test('D15: a second maintenance does not vouch for a process that began in the f
   t.deepEqual(unprovenWith(hosts, UNPROVEN), UNPROVEN.unproven.standbys);
 });
 
-test('D15: it leaves out earlier releases, scripts, and commits that do not wait', (t) => {
+test('D15: a standby without an incarnation is unproven too', (t) => {
+  const hosts = { r: PRIMARY, s: running({}) };
+  t.deepEqual(unprovenWith(hosts), [{ host: 's', incarnation: undefined }]);
+});
+
+test('D15: it leaves out scripts, and commits that do not wait', (t) => {
   const s = running({ incarnation: 's1' });
-  t.is(unprovenWith({ r: PRIMARY, s: running({}) }), undefined);
   t.is(unprovenWith({ r: running({ commits: 'available' }), s }), undefined);
   t.is(unprovenWith({ r: PRIMARY, s }, { commits: 'off' }), undefined);
 });

@@ -10,7 +10,7 @@ function reportOf(host: string, { service }: InSyncSet, { roster }: Input) {
   return roster.get(host)?.report?.services.find(({ name }) => name === service);
 }
 
-/** Whether a service reports as a primary, but without an incarnation, as scripts and earlier releases do. */
+/** Whether a service reports as a primary, but without an incarnation, as scripts do. */
 export function isPlainPrimary(service: ServiceReport | undefined): boolean {
   const { commits, position, incarnation } = service?.replication ?? {};
   return commits !== undefined && position === '' && incarnation === undefined;
@@ -34,13 +34,11 @@ export function setsInMaintenance(input: Input): readonly InSyncSet[] {
   return inSync.map((set) => {
     if (set.commits === 'off' || isPlainPrimary(reportOf(master, set, input))) return set;
     const hosts = [...new Set([...set.members, ...set.next])].filter((host) => host !== master);
-    const standbys = hosts.flatMap((host) => {
+    const standbys = hosts.map((host) => {
       // Its present process may be the one that started with other data in the last maintenance.
       const earlier = set.unproven?.standbys.find((one) => one.host === host);
       if (earlier !== undefined) return earlier;
-      const { durable, incarnation } = reportOf(host, set, input)?.replication ?? {};
-      const isEarlierRelease = durable !== undefined && incarnation === undefined;
-      return isEarlierRelease ? [] : { host, incarnation };
+      return { host, incarnation: reportOf(host, set, input)?.replication?.incarnation };
     });
     return withUnproven(set, master, standbys);
   });

@@ -110,8 +110,8 @@ export interface Restart {
 
 /**
  * `settled`: the group may run the service. `leaving`: no group may, and the old one takes it down. `arriving`: it has
- * data, and waits until the new group has no master. `shared`: several groups ran it under an earlier release, and all
- * may continue.
+ * data, and waits until the new group has no master. `shared`: several groups ran it before it had a home, and all may
+ * continue.
  */
 export type HomeStage = 'settled' | 'leaving' | 'arriving' | 'shared';
 
@@ -138,7 +138,7 @@ export interface Charter extends Role {
   readonly maintenanceChange: number;
   /** The named groups of services. Absent if there are none. */
   readonly groups?: Readonly<Record<string, Role>> | undefined;
-  /** M16. Absent: there have never been groups, or an elector of an earlier release has dropped them. */
+  /** M16. Absent: there have never been groups, or the charter was stored in a format without homes. */
   readonly homes?: readonly Home[] | undefined;
   /** The newest epoch of any named group, or one that lost electors may have used (P12). Absent: there is none. */
   readonly groupEpoch?: number | undefined;

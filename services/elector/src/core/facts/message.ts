@@ -21,8 +21,6 @@ export interface Introduction {
   readonly digest: string;
   /** The whole charter that it holds. */
   readonly charter: Charter | undefined;
-  /** Whether its version of koi knows groups of services. Absent if it does. */
-  readonly knowsGroups?: boolean;
   /** D9: the positions that hosts have reported to it. Absent if there are none. */
   readonly durable?: readonly DurablePosition[] | undefined;
 }
@@ -79,7 +77,7 @@ export type RequestBody =
       readonly round: number;
       /** The longest recent pause of the sender's loop. */
       readonly standstill?: StandstillReport | undefined;
-      /** The condition of the sender's host. Earlier versions of koi do not send it. */
+      /** The condition of the sender's host. Absent: it is not known yet. */
       readonly condition?: HostCondition | undefined;
     }
   | { readonly kind: 'election'; readonly probe: number }

@@ -148,15 +148,10 @@ export interface ClusterView extends CharterView {
   readonly failures: readonly FailureView[];
   /** The groups of services that have their own master, sorted by name. Absent if there are none. */
   readonly groups?: readonly GroupView[];
-  /**
-   * The electors that prevent every group from having a master: they are not heard, or their version of koi does not
-   * know groups.
-   */
-  readonly groupsAwait?: readonly string[];
 }
 
 /** One group of services, shown like a cluster that has only this group. */
-export type GroupView = { readonly name: string } & Omit<ClusterView, 'groups' | 'groupsAwait'>;
+export type GroupView = { readonly name: string } & Omit<ClusterView, 'groups'>;
 
 /**
  * A change of master from one epoch to the next, reconstructed from the timeline. All times come from the leaders'

@@ -144,13 +144,6 @@ test('the next master gets the values that the last one stored with its release'
   t.like(driver.assigned('s'), { target: 'master', bulletin: { values } });
 });
 
-test('a runner of an earlier version gets no bulletin', (t) => {
-  const driver = led();
-  attachAll(driver);
-  reporting(driver, LED_AT + 50, LED_AT + 500, { r: HOLDING, s: {} });
-  t.is(driver.assigned('s')?.bulletin, undefined);
-});
-
 test('a runner gets the values with its first assignment, also before its first report', (t) => {
   const values = [{ service: 'database', text: 'seven' }];
   const driver = led({ values });

@@ -19,13 +19,12 @@ export class BulletinPublisher {
   }
 
   /**
-   * The bulletin for a runner. Undefined if it has this one already, or is too old to know bulletins. One that has not
-   * reported yet gets it, too: its services start at once, and would take the cluster for a new one.
+   * The bulletin for a runner. Undefined if it has this one already. One that has not reported yet gets it, too: its
+   * services start at once, and would take the cluster for a new one.
    */
   bulletinFor(entry: RosterEntry, charter: Charter): Bulletin | undefined {
     const { report } = entry;
     const { runners, values, inSync, master } = charter;
-    if (report !== undefined && report.bulletin === undefined) return undefined;
     const { roster } = this.#dependencies;
     const members = runners.map((name) => ({
       name,

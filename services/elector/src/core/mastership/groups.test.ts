@@ -1,5 +1,4 @@
-// Tests groups of services: each has its own master by the same rules, all share one count of epochs and events, and
-// versions of koi that know no groups cannot drop them.
+// Tests groups of services: each has its own master by the same rules, and all share one count of epochs and events.
 import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { charterOf as charterSeenBy } from '../choice/group-charter.ts';
@@ -102,21 +101,6 @@ test('an order is for one group, or for a host with all its groups', (t) => {
     reason: 'GROUP_UNKNOWN',
     text: 'there is no group named wep; known groups: web',
   });
-});
-
-test('the first group is written when all electors are heard and know groups', (t) => {
-  const driver = lead();
-  // c runs an earlier version.
-  const old = { kind: 'hello', digest: 'same', charter: undefined, knowsGroups: false } as const;
-  driver.hear('c', old, LED_AT);
-  attachBoth(driver);
-  run(driver, LED_AT + 50, LED_AT + 6_000);
-  t.is(driver.disk.charter?.groups, undefined);
-  t.is(driver.disk.charter?.master !== undefined, true, 'the services in no group have a master');
-  t.deepEqual(driver.core.cluster(LED_AT + 6_000).groupsAwait, ['c']);
-  driver.hear('c', { ...old, knowsGroups: true }, LED_AT + 6_001);
-  run(driver, LED_AT + 6_050, LED_AT + 11_000);
-  t.truthy(driver.disk.charter?.groups?.[GROUP]?.master);
 });
 
 test('a group that nobody reports any more is forgotten, and its epochs are not used again', (t) => {

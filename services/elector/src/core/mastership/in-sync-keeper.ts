@@ -130,8 +130,8 @@ export class InSyncKeeper {
   }
 
   /**
-   * Whether a runner may be in a service's set. A runner of an earlier release cannot seal, and would hold up every
-   * failover. D10: read replicas are excluded here, since the master's settings may not name them yet.
+   * Whether a runner may be in a service's set. If its service reports no replication, it cannot seal, and would hold
+   * up every failover. D10: read replicas are excluded here, since the master's settings may not name them yet.
    */
   #mayBeMember(service: string, runner: string): boolean {
     const report = this.#dependencies.roster.get(runner)?.report;

@@ -5,7 +5,6 @@ import { AssumedLease } from '../choice/assumed-lease.ts';
 import { GroupCharter, MAIN } from '../choice/group-charter.ts';
 import type { GroupRosters } from '../choice/group-rosters.ts';
 import type { Replication } from '../choice/replication.ts';
-import type { Peers } from '../leadership/peers.ts';
 import { type MastershipDependencies, TimelineWriter } from '../timeline/timeline-writer.ts';
 import { HomeKeeper } from './home-keeper.ts';
 import { Mastership } from './mastership.ts';
@@ -18,7 +17,6 @@ export interface LeaderDependencies
   > {
   readonly replication: Replication;
   readonly rosters: GroupRosters;
-  readonly peers: Peers;
   /** M2: the largest residue of the grants that made this elector leader. */
   readonly residue: Duration;
 }
@@ -73,19 +71,6 @@ export class LeaderState {
     return [this.main, ...this.#others.values()];
   }
 
-  /**
-   * The electors for which the first group must wait. An earlier version of koi would drop it from the charter, so all
-   * listed electors must be heard, and know groups.
-   */
-  groupsAwait(now: Instant): readonly string[] {
-    const { replication, peers } = this.#dependencies;
-    if (replication.draft.groups !== undefined) return [];
-    return peers
-      .listed()
-      .filter((peer) => !peers.heard(peer, now) || peer.knowsGroups !== true)
-      .map(({ name }) => name);
-  }
-
   /** Makes the decisions that are due in all groups, and advances a rolling restart. */
   decide(now: Instant): void {
     if (!this.ready) return;
@@ -101,9 +86,8 @@ export class LeaderState {
   #review(now: Instant): void {
     const { rosters, replication } = this.#dependencies;
     const reported = rosters.reported;
-    const unknown = reported.filter((group) => !this.#others.has(group));
-    if (unknown.length > 0 && this.groupsAwait(now).length === 0) {
-      for (const group of unknown) this.#others.set(group, this.#open(group, now));
+    for (const group of reported) {
+      if (!this.#others.has(group)) this.#others.set(group, this.#open(group, now));
     }
     for (const group of this.#others.keys()) {
       const { groups = {} } = replication.draft;

@@ -566,7 +566,7 @@ test('D4: if the charter has no set, the members that the last primary has left 
   t.is(master(three.driver, three.now), undefined);
 });
 
-test('D4: if the charter has no set, no seal is awaited while a host runs a release without seals', (t) => {
+test('D4: if the charter has no set, no seal is awaited while the service of a host cannot seal', (t) => {
   const mixed = withoutSet([], { services: [{ ...SERVICE, data: '4.7' }] });
   t.is(master(mixed.driver, mixed.now), 's');
   t.is(setOf(mixed.driver), undefined);

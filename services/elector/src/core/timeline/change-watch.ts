@@ -305,10 +305,7 @@ export class ChangeWatch {
  */
 const FAILURE_AGE_MAX: Duration = 60_000;
 
-/**
- * Compares two failures without `lostLease`, which is less exact if an elector of an earlier release has relayed the
- * report.
- */
+/** Whether two reports describe the same failure. Its output does not count, because later reports leave that out. */
 function isSameFailure(a: FailureReport, b: FailureReport | undefined): boolean {
   return a.at === b?.at && a.service === b.service && a.action === b.action && a.text === b.text;
 }

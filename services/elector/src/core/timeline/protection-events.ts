@@ -1,5 +1,5 @@
 // The events that say whether a group of services is protected, is up, and has a working archive. They are in the
-// timeline, because every leader inherits it, even one of an earlier release. So each knows what people were told last.
+// timeline, because every leader inherits it. So each knows what people were told last.
 import type { Instant } from '@koi/lib/base/time';
 import type { CharterBook } from '../choice/replication.ts';
 import type { Decision } from '../facts/charter.ts';

@@ -190,25 +190,15 @@ function describeSet(set: InSyncSet, master: string | undefined): string {
   return `${service}: ${others.join(' and ')} ${are} in sync with ${master}${late}`;
 }
 
-/**
- * Returns the warnings of all named groups, and warnings about mistakes that keep groups from working: outdated
- * electors, or a service in two groups.
- */
+/** Returns the warnings of all named groups, and one for each service that is in two groups. */
 export function groupWarnings(view: ClusterView): readonly string[] {
-  const { groups = [], groupsAwait = [] } = view;
-  const isNew = groups.some(({ master, epoch }) => master === undefined && epoch === 0);
-  const names = groupsAwait.join(', ');
-  const awaited = `no group can have a master until these electors run a version of koi that supports groups: ${names}`;
-  const own = groups.flatMap(({ name, warnings = [] }) =>
+  const own = (view.groups ?? []).flatMap(({ name, warnings = [] }) =>
     warnings.map((text) => `group ${name}: ${text}`),
   );
-  return [...own, ...(isNew && names !== '' ? [awaited] : []), ...servicesInTwoPlaces(view)];
+  return [...own, ...servicesInTwoPlaces(view)];
 }
 
-/**
- * Returns a warning for each service that more than one group supervises. Earlier releases do not know M16, and take it
- * for two services.
- */
+/** Returns a warning for each service that more than one group supervises, as one whose home is `shared` (M16). */
 function servicesInTwoPlaces({ runners, groups = [] }: ClusterView): readonly string[] {
   const places = new Map<string, string[]>();
   for (const { name, runners: own } of [{ name: '', runners }, ...groups]) {

@@ -71,7 +71,6 @@ for (const [title, standby, says] of WARNED) {
 
 const QUIET: readonly (readonly [title: string, standby: Partial<Report>])[] = [
   ['is the same', having()],
-  ['runs an earlier release, which reports no digests', having({ digests: undefined })],
   ['lacks a service on purpose', { differs: ['web'] }],
   ['has another value on purpose', { ...having({ digests: 'agent=aaaa' }), differs: ['web.port'] }],
   ['has the same package', installed('2.4')],
@@ -86,11 +85,6 @@ for (const [title, standby] of QUIET) {
     t.is(warningsOf(cluster({ s: standby })), '');
   });
 }
-
-test('a master of an earlier release causes no warning about a newer standby', (t) => {
-  const driver = cluster({ s: having() }, having({ state: 'promoted', digests: undefined }));
-  t.like(driver.core.cluster(AT), { master: 'r', epoch: 4, warnings: [], blocked: [] });
-});
 
 test('a disabled service causes a warning only if it leaves no host', (t) => {
   const disabled = { ...having({ state: 'stopped', disabled: true }), state: 'failed' } as const;

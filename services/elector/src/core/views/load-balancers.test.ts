@@ -7,7 +7,7 @@ import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
 
 type Told = Partial<HostCondition> | undefined;
 
-/** The view with a as master and one standby. `told`: the condition of b, or none from an earlier release. */
+/** The view with a as master and one standby. `told`: the condition of b, if it has sent one. */
 function viewWith(own: Told, told: Told, standby = 'b', report: Partial<Report> = {}) {
   const charter = { master: 'a', masterSession: 'session-a' };
   const cluster = new RunningCluster({ [standby]: report }, charter);

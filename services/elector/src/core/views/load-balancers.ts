@@ -44,7 +44,7 @@ function missingListeners({ roster, peers, options, now }: ViewSource): readonly
     if (condition?.httpProblem) return [];
     if (model === undefined || condition?.http === 'network') return [];
     const votes = options.electors.some((elector) => elector.name === name);
-    // An elector of an earlier release does not report its listener.
+    // Nothing is known about the listener of an elector that has not sent a heartbeat yet.
     if (votes && condition === undefined) return [];
     if ([report, model.report].some(({ differs }) => differs?.includes(MEANT))) return [];
     const remedy = votes

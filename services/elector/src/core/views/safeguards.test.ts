@@ -43,7 +43,6 @@ test('storage that outlasts a kill gets a warning with each possible master that
   t.is(unfencedHosts({ ...UNFENCED, watchdog: FAILED }, { ...UNFENCED, mode: 'passive' }), 'r');
   const idle = { ...UNFENCED, watchdog: { ...ARMED, state: 'idle' } } as const;
   t.is(unfencedHosts({ ...UNFENCED, watchdog: ARMED }, idle), undefined);
-  t.is(unfencedHosts({}, {}), undefined, 'an earlier release');
   t.is(unfencedHosts(UNFENCED, UNFENCED, 'disk-takes-writes'), undefined);
   t.deepEqual(viewWith(OUTLASTS_KILL_CHECK, UNFENCED, UNFENCED).blocked, []);
 });
@@ -83,7 +82,7 @@ test('why explains a witness, with the memory problem of its elector', (t) => {
   t.regex(text, /^b cannot be master: it votes/);
   t.like(safeguards, [{ host: 'b', fenceHook: undefined, electorMemoryProblem: 'refused' }]);
   t.deepEqual(warnings, []);
-  t.is(explain(cluster).safeguards?.length, 1, 'the runners have an earlier release');
+  t.is(explain(cluster).safeguards?.length, 1, 'these runners report no safeguards');
   cluster.now += 5_000;
   t.deepEqual(explain(cluster, 'b').safeguards, []);
 });

@@ -1,5 +1,5 @@
 // Shows what protects each host if it hangs or lacks memory: its fence hook, its watchdog, and its daemons' protection.
-// Hosts that are not heard are left out, and earlier releases report none of this.
+// Hosts that are not heard are left out.
 import { formatDuration } from '@koi/lib/config/config-duration';
 import type { Report } from '@koi/lib/protocol/report';
 import {

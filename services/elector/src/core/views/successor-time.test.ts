@@ -32,7 +32,7 @@ function measured(average: number): Partial<Report> {
 }
 
 const TIMED: readonly (readonly [string, Partial<Report>, number])[] = [
-  ['a runner of an earlier release tells nothing', {}, WAIT],
+  ['a runner reports no times', {}, WAIT],
   ['a short backlog ends during the wait', needing({ backlog: 2_000, promotion: 100 }), WAIT + 100],
   ['a long backlog outlasts it', needing({ backlog: 5_000, promotion: 100 }), 5_100],
   [

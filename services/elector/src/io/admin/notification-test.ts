@@ -8,7 +8,6 @@ import type { AdminServiceOptions, TestResult } from './leader-call.ts';
 const FAILURES: Readonly<Record<string, string>> = {
   LEADER_UNREACHABLE: 'its koi-elector cannot be reached',
   OUTCOME_UNKNOWN: 'its koi-elector did not respond',
-  PROTOCOL_MISMATCH: 'it runs an earlier release of koi, which does not support this command',
 };
 
 /**

@@ -100,13 +100,7 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     const whole = view();
     const last = failoversOf(whole).findLast(({ from }) => from !== undefined);
     const failover = last && toJson(FailoverSchema, viewToWire(FailoverSchema, last));
-    const groups = [{ ...whole, name: '' }, ...(whole.groups ?? [])];
-    // A page that was loaded from an earlier release still reads these.
-    const mainReasons = groups.map(({ name: group, mainReason }) => ({
-      group,
-      text: mainReason?.text,
-    }));
-    return json(200, { asked: self.name, cluster: clusterJson(), failover, mainReasons });
+    return json(200, { asked: self.name, cluster: clusterJson(), failover });
   }
 
   return async ({ path, parameters }: HttpQuery): Promise<Reply> => {

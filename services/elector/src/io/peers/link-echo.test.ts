@@ -42,7 +42,7 @@ async function echoThrough(t: ExecutionContext, room: Room, within: number, know
   return echo;
 }
 
-test('an echo passes a good link, and says nothing about an earlier release', async (t) => {
+test('an echo passes a good link, and says nothing about a server that refuses it', async (t) => {
   const echo = await echoThrough(t, {}, 20_000);
   t.deepEqual([await echo.send(), await echo.send()], ['passed', 'passed']);
   t.is(await (await echoThrough(t, {}, 20_000, false)).send(), 'unknown');

@@ -1,10 +1,6 @@
 // Tests the streams between electors, both ends, over real loopback sockets. The tests play the cores.
 
-import { create } from '@bufbuild/protobuf';
-import {
-  ConverseRequestSchema,
-  ElectionService,
-} from '@koi/gen/koi/election/v1/election_service_pb';
+import { ElectionService } from '@koi/gen/koi/election/v1/election_service_pb';
 import { until } from '@koi/lib/base/until.fixture';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
@@ -15,7 +11,8 @@ import test, { type ExecutionContext } from 'ava';
 import type { Input } from '../../core/facts/input.ts';
 import type { Body } from '../../core/facts/message.ts';
 import { clock, quietLog } from '../elector-io.fixture.ts';
-import { type Identity, messageToWire } from '../wire/wire.ts';
+import type { Identity } from '../wire/wire.ts';
+import { OutdatedPeers } from './outdated-peers.ts';
 import { createPeerLink } from './peer-link.ts';
 import { createPeerService, filterUnlistedMessage, type PeerService } from './peer-service.ts';
 
@@ -29,7 +26,6 @@ async function serve(
   t: ExecutionContext,
   self: Identity,
   react: (input: Input, service: PeerService) => void,
-  hasGroups = () => false,
 ) {
   const inputs: Input[] = [];
   const service = createPeerService({
@@ -37,7 +33,7 @@ async function serve(
     clock,
     nameHeldFor: SILENCE_MAX,
     electors: ['a', 'b', 'c'],
-    hasGroups,
+    outdated: new OutdatedPeers(clock),
     ...quietLog(),
     feed(input) {
       inputs.push(input);
@@ -142,34 +138,46 @@ test('P1: a hello from another cluster or with the receiver’s own name is refu
   t.deepEqual(b.inputs, []);
 });
 
-test('an elector that does not know service groups is refused while there are some', async (t) => {
-  let hasGroups = true;
-  const b = await serve(t, { cluster: 'shop', name: 'b' }, welcome, () => hasGroups);
+/** Returns the first message of an elector with this version of koi. */
+function introductionOf(kind: 'hello' | 'welcome', name: string, version: string) {
+  const introduction = { cluster: 'shop', name, protocol: 1, digest: 'd', version };
+  return { message: { case: kind as never, value: { introduction } as never } };
+}
+
+test('P1: a caller older than 0.3.0 is refused before the core hears it', async (t) => {
+  const b = await serve(t, { cluster: 'shop', name: 'b' }, welcome);
   const channel = openChannel(b.address);
   t.teardown(() => channel.close());
-  const body = { kind: 'hello', digest: 'd', charter: undefined } as const;
-  const hello = create(
-    ConverseRequestSchema,
-    messageToWire(say(body), { cluster: 'shop', name: 'a' }),
-  );
-  // Earlier versions of koi do not know this field.
-  if (hello.message.case === 'hello' && hello.message.value.introduction !== undefined) {
-    hello.message.value.introduction.knowsGroups = false;
-  }
-  async function* request() {
-    yield hello;
-  }
-  const converse = async () => {
+  const converse = async (version: string) => {
+    async function* request() {
+      yield introductionOf('hello', 'a', version);
+    }
     const answers = openClient(electionDefinition, channel).converse(request());
-    for await (const { message } of answers) return message.case;
+    for await (const { message } of answers) return message;
     return undefined;
   };
-  await t.throwsAsync(converse(), {
-    message: /has service groups, which the version of koi on a does not support/,
+  await t.throwsAsync(converse('0.2.0'), {
+    message: /koi 0\.2\.0 on elector a .* to 0\.3\.0 first .* or stop koi on all hosts/,
   });
   t.deepEqual(b.inputs, []);
-  hasGroups = false;
-  t.is(await converse(), 'welcome');
+  // Version 0.3.0 still reads this field.
+  t.like(await converse('0.3.0'), { value: { introduction: { knowsGroups: true } } });
+});
+
+test('P1: nothing that an elector older than 0.3.0 replies reaches the core', async (t) => {
+  const server = createServer();
+  server.add(ElectionService, {
+    async *converse() {
+      yield introductionOf('welcome', 'b', '0.1.0');
+      yield { message: { case: 'heard', value: { round: 1n } } } as const;
+    },
+  });
+  const listener = await listen(server, '127.0.0.1:0');
+  t.teardown(() => listener.stop(0));
+  const a = call(t, { cluster: 'shop', name: 'a' }, listener.address);
+  await until(() => a.said.length > 0);
+  t.regex(a.said[0] ?? '', /koi 0\.1\.0 on elector b .* to 0\.3\.0 first/);
+  t.false(a.inputs.some(({ kind }) => kind === 'message'));
 });
 
 test('an elector that answers with another name than expected is ignored', async (t) => {

@@ -5,6 +5,7 @@ import {
   ElectionService,
 } from '@koi/gen/koi/election/v1/election_service_pb';
 import { quoted } from '@koi/lib/base/escape-control-characters';
+import { describeOutdated, isOutdated } from '@koi/lib/base/version';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { koiError } from '@koi/lib/rpc/errors';
 import { Link, type LinkOptions } from '@koi/lib/rpc/link';
@@ -61,14 +62,16 @@ export function createPeerLink(options: PeerLinkOptions) {
 }
 
 /**
- * Throws unless the first reply is a Welcome from the expected elector. A grant counts as the vote of the elector that
- * was dialled, so no other elector may answer.
+ * Throws unless the first reply is a Welcome from the expected elector, with a version that is not outdated. A grant
+ * counts as the vote of the elector that was dialled, so no other elector may answer.
  */
 function checkWelcome({ message }: ConverseResponse, peer: string, self: Identity): void {
   const welcome = message.case === 'welcome' ? message.value.introduction : undefined;
   if (welcome === undefined) {
     throw koiError('REQUEST_INVALID', 'the first message of an elector must be a Welcome');
   }
+  if (isOutdated(welcome.version))
+    throw koiError('PROTOCOL_MISMATCH', describeOutdated(`elector ${peer}`, welcome.version));
   if (welcome.cluster === self.cluster && welcome.name === peer) return;
   throw koiError(
     'NAME_MISMATCH',

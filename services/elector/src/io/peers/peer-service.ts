@@ -13,6 +13,7 @@ import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
 import type { Input } from '../../core/facts/input.ts';
 import type { Body, Message } from '../../core/facts/message.ts';
 import { type Identity, messageToWire, type ResponseInit, requestFromWire } from '../wire/wire.ts';
+import type { OutdatedPeers } from './outdated-peers.ts';
 import type { PeerBuilds } from './peer-builds.ts';
 import { outboxKind } from './peer-link.ts';
 
@@ -28,6 +29,7 @@ export interface StreamServiceOptions {
   readonly feed: (input: Input) => void;
   readonly refusals: Pick<RefusalLog, 'note'>;
   readonly builds?: PeerBuilds;
+  readonly outdated?: OutdatedPeers;
 }
 
 export interface PeerServiceOptions extends StreamServiceOptions {
@@ -35,8 +37,6 @@ export interface PeerServiceOptions extends StreamServiceOptions {
   readonly nameHeldFor: Duration;
   /** The names in the elector list. */
   readonly electors: readonly string[];
-  /** Whether our charter has service groups. Absent: it has none. */
-  readonly hasGroups?: () => boolean;
 }
 
 type Stream = ServedStream<ResponseInit>;
@@ -48,7 +48,7 @@ export type PeerService = ReturnType<typeof createPeerService>;
  * reply and to end the streams.
  */
 export function createPeerService(options: PeerServiceOptions) {
-  const { self, clock, feed, refusals, electors, builds } = options;
+  const { self, clock, feed, refusals, electors, builds, outdated } = options;
   const callers = new Map<string, Stream>();
 
   /**
@@ -67,14 +67,8 @@ export function createPeerService(options: PeerServiceOptions) {
           'correct the name or the address in one configuration',
       );
     }
-    if (!introduction.knowsGroups && options.hasGroups?.() === true) {
-      throw koiError(
-        'PROTOCOL_MISMATCH',
-        `this cluster has service groups, which the version of koi on ${name} does not support: ` +
-          'install the same version of koi on both hosts',
-      );
-    }
     requireName(caller, 'elector', name);
+    outdated?.check({ role: 'elector', name }, introduction.version);
     const earlier = callers.get(name);
     if (earlier !== undefined && clock.now() - earlier.lastHeard < options.nameHeldFor) {
       throw koiError(

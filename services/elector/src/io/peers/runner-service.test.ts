@@ -3,7 +3,7 @@
 import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { until } from '@koi/lib/base/until.fixture';
-import { PROTOCOL } from '@koi/lib/base/version';
+import { PROTOCOL, VERSION } from '@koi/lib/base/version';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { Outbox } from '@koi/lib/rpc/outbox';
@@ -12,6 +12,7 @@ import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
 import type { Input } from '../../core/facts/input.ts';
 import { clock, quietLog } from '../elector-io.fixture.ts';
+import { OutdatedPeers } from './outdated-peers.ts';
 import { createRunnerService, type RunnerAttachments } from './runner-service.ts';
 
 const runnerDefinition = grpcDefinition(RunnerService);
@@ -27,6 +28,7 @@ async function serve(
     self,
     clock,
     ...quiet,
+    outdated: new OutdatedPeers(clock),
     feed(input) {
       inputs.push(input);
       react(input, service);
@@ -40,14 +42,20 @@ async function serve(
 }
 
 /** Connects a runner that sends what the test wants, and collects the replies. */
-function attach(t: ExecutionContext, address: string, session: string, cluster = 'shop') {
+function attach(
+  t: ExecutionContext,
+  address: string,
+  session: string,
+  cluster = 'shop',
+  version = VERSION,
+) {
   type Client = ReturnType<typeof openClient<typeof runnerDefinition>>;
   type Request = Parameters<Client['attach']>[0] extends AsyncIterable<infer R> ? R : never;
   const channel = openChannel(address);
   const requests = new Outbox<Request>({ capacity: 10 });
   const heard: (string | undefined)[] = [];
   let failure: unknown;
-  const hello = { cluster, runner: 'r', protocol: PROTOCOL, version: '', digest: 'd', session };
+  const hello = { cluster, runner: 'r', protocol: PROTOCOL, version, digest: 'd', session };
   requests.push({ message: { case: 'hello', value: hello } });
   const reading = (async () => {
     const replies = openClient(runnerDefinition, channel).attach(requests);
@@ -137,4 +145,14 @@ test('a runner of another cluster is refused', async (t) => {
   await until(() => stranger.failure() !== undefined);
   t.is(koiReason(stranger.failure())?.reason, 'CLUSTER_MISMATCH');
   t.deepEqual(a.inputs, []);
+});
+
+test('P1: a runner older than 0.3.0 is refused before the core hears it', async (t) => {
+  const { address, inputs, said } = await serve(t);
+  const runner = attach(t, address, 's', 'shop', '0.2.0');
+  runner.requests.push(report);
+  await until(() => runner.failure() !== undefined);
+  t.is(koiReason(runner.failure())?.reason, 'PROTOCOL_MISMATCH');
+  t.regex(said.join(), /koi 0\.2\.0 on runner r is too old .* to 0\.3\.0 first/);
+  t.deepEqual(inputs, []);
 });

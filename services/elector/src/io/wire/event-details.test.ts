@@ -1,4 +1,4 @@
-// Tests that the details of an event travel as fields, and are read from its text only if an earlier release wrote it.
+// Tests that the details of an event travel as fields, and are read from its text only if it was stored without them.
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
 import test from 'ava';
@@ -40,7 +40,7 @@ for (const event of EVENTS) {
     t.deepEqual(transmit(reworded), reworded);
   });
 
-  test(`${event.rule}: an earlier release has only the text`, (t) => {
+  test(`${event.rule}: an old record has only the text`, (t) => {
     const { lostLease: _lease, service: _service, choiceReason: _reason, ...earlier } = event;
     t.deepEqual(transmit(earlier), event);
   });

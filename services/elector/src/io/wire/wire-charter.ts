@@ -12,7 +12,6 @@ import {
 } from '@koi/gen/koi/election/v1/charter_pb';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { HOMES_MAX } from '@koi/lib/protocol/bulletin';
-import { choiceReasonIn, lostLeaseIn, serviceIn } from '@koi/lib/protocol/earlier-sentences';
 import {
   bootCodec,
   groupFromWire,
@@ -46,6 +45,7 @@ import {
   type UnknownRule,
 } from '../../core/facts/rule-names.ts';
 import { isChoice } from '../../core/timeline/failovers.ts';
+import { choiceReasonIn, lostLeaseIn, serviceIn } from './text-only-events.ts';
 
 /** How many names each list of a charter may have: also of runners that were forgotten long ago. */
 export const NAMES_MAX = 4_096;
@@ -69,7 +69,7 @@ const counters: w.Codec<Readonly<Record<string, number>>, readonly Counter[], ob
 
 const eventKind: w.Codec<Kind, EventKind> = {
   toWire: (kind) => (kind === 'change' ? EventKind.CHANGE : EventKind.DECISION),
-  // An earlier release knew nothing but decisions, and did not say so.
+  // The oldest records have only decisions, and store no kind.
   fromWire: (kind) => (kind === EventKind.CHANGE ? 'change' : 'decision'),
 };
 
@@ -110,7 +110,7 @@ const details = w.message('event', {
   silence: w.maybe(w.duration),
 } satisfies w.Table<Pick<Decision, DetailField>>);
 
-/** Adds the fields that only some events have. For an event from an earlier release they are parsed from its text. */
+/** Adds the fields that only some events have. If an event was stored without them, they are parsed from its text. */
 function withDetails(found: Decision, wire: Event): Decision {
   const { lostLease, service, choiceReason, silence } = details.fromWire(wire);
   const { rule, text, subject, epoch } = found;
@@ -235,7 +235,7 @@ function groupsFromWire(wire: readonly WireGroup[]): Charter['groups'] {
   return Object.fromEntries(groups.map(({ name, ...own }) => [name, own]));
 }
 
-/** P3: the reach that is assumed for grants that an earlier release has stored without one. */
+/** P3: the reach that is assumed for a record that has none, as written by commit f2c254d. */
 const ASSUMED_REACH = grantReachOf(PRESETS.default);
 
 const kept = w.message('record', {

@@ -228,7 +228,7 @@ test('records come back as they were kept', async (t) => {
     grantedTerm: count,
     grantedTo: maybeName,
     charter: maybeCharter,
-    // One without is of the first release: earlier-record.test.ts.
+    // One without is of the first release: record-without-reach.test.ts.
     reach: fc.record({ binding: roundedDuration, mastership: roundedDuration }),
   });
   await fc.assert(
@@ -240,7 +240,7 @@ test('records come back as they were kept', async (t) => {
   );
 });
 
-test('an event of an earlier release, which does not say its kind, is a decision', (t) => {
+test('an event that was stored without its kind is a decision', (t) => {
   const charter = {
     version: { term: 3n, index: 1n },
     decisions: [{ number: 7n, term: 3n, epoch: 2n, subject: 'b', rule: 'only-one', text: 'b' }],

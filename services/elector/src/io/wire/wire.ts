@@ -92,12 +92,12 @@ const positions = {
 const introduction = w.message('introduction', {
   digest: w.digest,
   charter: w.maybe(charterCodec),
-} satisfies w.Table<Introduction, 'durable' | 'knowsGroups'>);
+} satisfies w.Table<Introduction, 'durable'>);
 
 const introducing = {
   toWire(told: Introduction, { cluster, name }: Identity) {
-    // An elector whose charter has groups uses another protocol, so that releases that would drop them refuse it.
     const protocol = told.charter?.groups === undefined ? PROTOCOL : GROUPS_PROTOCOL;
+    // An elector of 0.3.0 that has groups refuses a caller without `knowsGroups`.
     const process = { cluster, name, protocol, ...BUILD, knowsGroups: true };
     return {
       introduction: { ...process, ...introduction.toWire(told), ...positions.toWire(told) },
@@ -105,12 +105,7 @@ const introducing = {
   },
   fromWire(wire: { readonly introduction?: WireIntroduction | undefined }): Introduction {
     const told = present(wire.introduction, 'introduction');
-    const { knowsGroups } = told;
-    return {
-      ...introduction.fromWire(told),
-      ...positions.fromWire(told),
-      ...(knowsGroups ? {} : { knowsGroups }),
-    };
+    return { ...introduction.fromWire(told), ...positions.fromWire(told) };
   },
 };
 

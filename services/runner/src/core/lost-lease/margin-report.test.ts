@@ -1,6 +1,5 @@
 // M4: tests the report of a lost lease. It has the margin as fields, and claims a service to be down only if one of its
 // scripts has checked that.
-import { lostLeaseIn } from '@koi/lib/protocol/earlier-sentences';
 import test from 'ava';
 import { definition, logged, Trial } from '../runner-core.fixture.ts';
 
@@ -37,14 +36,13 @@ test('M4: a master that hears of its successor while its lease seems to run clai
     trial.report?.failures.find(({ action }) => action === 'lease') ?? {};
   t.regex(text, /^epoch 1: down \d+ ms after it learned of its successor, which may have been/);
   t.like(lostLease, { epoch: 1, margin: undefined, late: true });
-  t.like(lostLeaseIn(text), { epoch: 1, margin: undefined });
 });
 
 for (const [down, margin, late] of [
   [310, 690, false],
   [1_040, 40, true],
 ] as const) {
-  test(`M4: down after ${down} ms: the fields and the sentence for earlier releases agree`, (t) => {
+  test(`M4: down after ${down} ms: the report has the margin`, (t) => {
     const trial = Trial.master(definition('web'));
     trial.pass(1_600 + down);
     trial.end('web');
@@ -53,6 +51,6 @@ for (const [down, margin, late] of [
     const { lostLease, text = '' } =
       trial.report?.failures.find(({ action }) => action === 'lease') ?? {};
     t.like(lostLease, { epoch: 1, margin, late });
-    t.deepEqual(lostLeaseIn(text), lostLease);
+    t.true(text.includes(`${margin} ms ${late ? 'after somebody' : 'before anybody'} else`));
   });
 }

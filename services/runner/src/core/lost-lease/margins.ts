@@ -67,17 +67,13 @@ export class Margins {
 function withMargin(down: Duration, demoteGrace: Duration) {
   const late = down > demoteGrace;
   const margin = Math.abs(demoteGrace - down);
-  // Electors of earlier releases read the epoch and the margin from this wording.
   const took = `down ${describeDuration(down)} after the lease ended`;
   const side = late ? 'after somebody else could be' : 'before anybody else could be';
   const clause = `${took}, ${describeDuration(margin)} ${side} promoted`;
   return { margin: Math.round(margin), late, clause };
 }
 
-/**
- * Describes a takedown as late by an unknown time, because this host's clock has stood still. Electors of earlier
- * releases find no margin in this wording.
- */
+/** Describes a takedown as late by an unknown time, because this host's clock has stood still. */
 function withoutMargin(down: Duration) {
   const took = `down ${describeDuration(down)} after it learned of its successor`;
   const clause = `${took}, which may have been promoted long before`;

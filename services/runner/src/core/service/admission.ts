@@ -102,7 +102,7 @@ export class Admission {
     const service = this.#list.find(name);
     const isUsed = service !== undefined && isInUse(service);
     const homes = this.#homes;
-    // A service without a home continues if it has run here, as before the first group or under an earlier release.
+    // A service without a home continues if it has run here, as before the first group.
     const mayContinue = (isUsed || service?.proven) && !homes?.foreign.includes(name);
     if (homes !== undefined && !homes.own.includes(name) && !mayContinue)
       return 'the leader has not assigned it to this group';

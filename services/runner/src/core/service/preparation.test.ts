@@ -52,7 +52,7 @@ test('M15: the exit code alone declines nothing', (t) => {
   t.deepEqual(trial.scripts, ['address demote']);
 });
 
-test('M15: a leader of an earlier release cannot give up, so the demotion continues', (t) => {
+test('M15: a demotion that is not part of a switchover cannot be declined', (t) => {
   const trial = preparing();
   t.is(trial.script('database').environment.successor, undefined);
   decline(trial);

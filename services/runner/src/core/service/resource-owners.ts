@@ -29,8 +29,8 @@ export interface Claimant {
 
 export interface Ruling {
   /**
-   * `refused`: none of its scripts runs. `unchanged`: it continues with its previous settings. `shared`: an earlier
-   * release has run both, so both continue. `contested`: nothing shows which is the original, so neither runs.
+   * `refused`: none of its scripts runs. `unchanged`: it continues with its previous settings. `shared`: both have
+   * run before, so both continue. `contested`: nothing shows which is the original, so neither runs.
    * `pending`: the same, until the leader is heard.
    */
   readonly kind: 'refused' | 'unchanged' | 'shared' | 'contested' | 'pending';
@@ -78,7 +78,7 @@ function outcomeOf(one: Claimant, rival: Claimant, clash: Clash): Outcome {
     evidenceOf(rival.name, rival.bulletin),
   ];
   if (known !== rivals) return known > rivals ? 'wins' : 'loses';
-  // Earlier releases have run such pairs, such as two equal workers. In one group they cannot have two masters.
+  // Existing configurations may have such pairs, such as two equal workers. In one group they cannot have two masters.
   const isSafe = known > EVIDENCE.home || folderOf(one) === folderOf(rival);
   return isSafe && isShareable(clash) ? 'shared' : 'contested';
 }

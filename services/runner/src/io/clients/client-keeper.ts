@@ -57,7 +57,7 @@ export class ClientKeeper {
     const answer = await this.#connection.call(CALL_MAX, (client, signal) =>
       client.listClients(request, { signal }),
     );
-    return clientsFromWire(answer?.clients ?? []);
+    return clientsFromWire(answer.clients);
   }
 
   close(): void {

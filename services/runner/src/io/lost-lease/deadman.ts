@@ -108,7 +108,7 @@ export class Deadman {
     }
     endJobs(this.#directory);
     this.#demotion.clear(epoch);
-    // Earlier versions did not write the deadlines into this file.
+    // The deadlines in this file depend on the configuration, which may have changed.
     this.#writeLease();
     this.#start(appointment);
   }

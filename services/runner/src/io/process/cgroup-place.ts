@@ -29,16 +29,6 @@ export function openCgroupPlace(stateDirectory: string): string {
   return place;
 }
 
-/**
- * Does what `koi-no-swap off` does after this process's end. The unit of an earlier release lacks that command, and
- * could not start its koi-runner after a downgrade.
- */
-export function allowSwap(): void {
-  const own = `${cgroupMount()}${OWN.exec(readText('/proc/self/cgroup'))?.[1]}`;
-  if (basename(own) !== SWAPLESS || !existsSync(join(own, 'memory.swap.max'))) return;
-  writeFileSync(join(dirname(own), 'cgroup.subtree_control'), '-memory');
-}
-
 /** Fields: id parent device root mount-point options … - type source options */
 const MOUNT = /^\d+ \d+ \S+ (\S+) (\S+) .* - cgroup2 /m;
 

@@ -4,7 +4,6 @@ import { quoted } from '@koi/lib/base/escape-control-characters';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import type { Duration } from '@koi/lib/base/time';
 import { VALUE_BYTES_MAX } from '@koi/lib/protocol/bulletin';
-import { withInferredFields } from '@koi/lib/protocol/earlier-sentences';
 import {
   COMMIT_POLICIES,
   INCARNATION_PATTERN,
@@ -25,6 +24,7 @@ import {
 } from '@koi/lib/protocol/service-health';
 import { COUNT_MAX } from '@koi/lib/rpc/wire-value';
 import type { ScriptReplicationReport, ScriptReport } from '../../core/facts/input.ts';
+import { withInferredFields } from './implied-check-fields.ts';
 
 /** The most characters that are kept of a check's cause and remedy, of the name of long work, and of other texts. */
 const CAUSE_MAX = 700;

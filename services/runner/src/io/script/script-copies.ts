@@ -22,7 +22,7 @@ const NEEDED: readonly string[] = [...ACTIONS, AGENT_FILE, FALLBACK];
 
 const OWNER_EXECUTES = 0o100;
 
-/** The empty file that marks a directory as a copy. Copies of earlier releases have only their starters. */
+/** The empty file that marks a directory as a copy. An older copy without it is recognised by its starters. */
 const MARK = '.koi-copy';
 
 interface CopiedFile {

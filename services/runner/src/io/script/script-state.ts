@@ -9,7 +9,7 @@ import { CgroupTrees } from '../process/cgroup.ts';
 import { openCgroupPlace } from '../process/cgroup-place.ts';
 import { GroupTrees, type ProcessTrees } from '../process/process-tree.ts';
 import { readText } from '../process/text-file.ts';
-import { removeEarlierBoot } from './earlier-boot.ts';
+import { removeEarlierBoot } from './boot-cleanup.ts';
 import { RunDirectories } from './run-directory.ts';
 import { ScriptCopies } from './script-copies.ts';
 import { ServiceOutput } from './script-output.ts';

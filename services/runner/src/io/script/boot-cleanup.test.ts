@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import test, { type ExecutionContext } from 'ava';
-import { removeEarlierBoot } from './earlier-boot.ts';
+import { removeEarlierBoot } from './boot-cleanup.ts';
 import { ScriptCopies } from './script-copies.ts';
 import { makeFifos } from './script-output.ts';
 import { ScriptReportFiles } from './script-report-files.ts';

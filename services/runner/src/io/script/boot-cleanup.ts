@@ -18,7 +18,7 @@ const FILES = { boot: /^[\w-]*\n?$/, cgroup: /^(\/.*\n)?$/ };
 const OF_DEADMAN =
   /^(lease|watch|watchdog|runner|pid|acting|result|new-lock|(lock|down)\.\d+|job\..+)(\.new)?$/;
 
-/** The reports of releases that did not create the file `health` for each service. */
+/** The files in a report directory without the file `health`, as version 0.1.0 may have left it. */
 const REPORT =
   /^\.?(begun|cgroups|data|declined|pending|replication|rest|until|value)(\.\d+|\.new)?$/;
 

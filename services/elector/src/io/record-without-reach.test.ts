@@ -1,4 +1,4 @@
-// C3: tests that a record written by an earlier version of koi opens completely.
+// C3: tests that a record in the oldest format, which has no `reach`, opens completely.
 import test from 'ava';
 import { charterOf } from '../core/elector-core.fixture.ts';
 import { decodeRecord } from './record-file.ts';

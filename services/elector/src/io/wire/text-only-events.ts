@@ -1,9 +1,6 @@
-// Reads facts from the sentences of earlier releases, which have no fields for them. Their runners send such sentences,
-// and their electors drop the fields from every report that they relay and from every timeline that they store. So
-// today's sentences keep this wording. Only the readers of messages and reports use this file: cores see the fields.
-import type { Duration } from '../base/time.ts';
-import type { LostLease } from './report.ts';
-import type { Check, Prevented } from './service-health.ts';
+// Reads the details of a stored event from its text. Records of commit 05514e2 and older have no fields for them.
+import type { Duration } from '@koi/lib/base/time';
+import type { LostLease } from '@koi/lib/protocol/report';
 
 const UNITS: Readonly<Record<string, Duration>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
 
@@ -42,31 +39,4 @@ export function choiceReasonIn(text: string, chosen: string, epoch: number): str
   const opening = `${chosen} is promoted (epoch ${epoch}): `;
   const at = text.indexOf(opening);
   return at < 0 ? text : text.slice(at + opening.length);
-}
-
-/** What a check prevents, by its name. Users' scripts may rely on these names too. */
-const PREVENTED_BY_NAME: ReadonlyMap<string, Prevented> = new Map([
-  ['disk-takes-writes', 'serving'],
-  ['serves-same-clients', 'some-clients'],
-  ['configuration-starts', 'restart'],
-]);
-
-/** Whether this is PostgreSQL's check for held data. A user's service may have a check of the same name. */
-function isUpgradeHold({ name, text }: Check): boolean {
-  return name === 'upgrade' && text.includes('koi-setup upgrade-postgresql');
-}
-
-/**
- * Returns the check with `prevents` and `untried` inferred from its name and text if they are not set, as in earlier
- * releases. A check that has passed gets neither field.
- */
-export function withInferredFields({ untried, prevents, ...check }: Check): Check {
-  if (check.result === 'passed') return check;
-  const prevented = prevents ?? (isUpgradeHold(check) ? 'use' : PREVENTED_BY_NAME.get(check.name));
-  const isUntried = untried || check.text.startsWith('has not been tried');
-  return {
-    ...check,
-    ...(isUntried && { untried: true }),
-    ...(prevented && { prevents: prevented }),
-  };
 }
