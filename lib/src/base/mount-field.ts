@@ -1,4 +1,4 @@
-// The fields of fstab, /proc/mounts and mountinfo, in which a space is written as \040.
+// Escapes and unescapes the fields of fstab, /proc/mounts and mountinfo, in which a space is written as \040.
 
 export function escapeField(text: string): string {
   const codeOf = (one: string) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`;

@@ -93,6 +93,6 @@ export interface FailurePolicy {
 export interface SameSetting {
   readonly packages: readonly string[];
   readonly paths: readonly string[];
-  /** The service's systemd units, whose files count without being listed. They follow from the agent's settings. */
+  /** The service's systemd units, taken from the agent's settings. Their files are compared without being listed. */
   readonly units?: readonly string[];
 }

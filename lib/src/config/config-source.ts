@@ -33,7 +33,7 @@ const MISLEADING = /(?![ \t\n])[\p{Zs}\p{Zl}\p{Zp}\p{Cc}\p{Cf}]/u;
 /** A quotation mark that a word processor has typed. */
 const TYPOGRAPHIC = /^[\u2018-\u201f\u00ab\u00bb]/;
 
-/** A line that was copied from a page together with the YAML that it encloses. */
+/** Matches a Markdown code fence, which is easily copied from a web page along with the YAML. */
 const MARKDOWN_FENCE = /^ {0,3}(`{3,}|~{3,})[\w ]*$/m;
 
 /**

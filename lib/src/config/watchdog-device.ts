@@ -7,7 +7,7 @@ export const SOFTDOG = 'softdog';
 /** Timers take whole seconds, so no device has a shorter timeout. */
 export const WATCHDOG_TIMEOUT_MIN: Duration = 1_000;
 
-/** A device by what its driver calls it, in at most 32 characters. Its number may change with each boot. */
+/** Names a device by its driver's identity, of up to 32 characters. Unlike its number, that survives a reboot. */
 const BY_IDENTITY = /^identity:[!-~](?:[ -~]{0,30}[!-~])?$/;
 
 /** Whether a text can name a watchdog. A relative path cannot, so that `off` is not taken for a device. */

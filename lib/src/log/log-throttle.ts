@@ -10,7 +10,7 @@ export const SENTENCES_MAX = 100;
 
 type WriteLine = (text: string) => void;
 
-/** Whether the trouble that a message reports has ended. Its repetition would then read like a new one. */
+/** Whether the problem in a message is over. Repeating the message then would look like a new problem. */
 type IsOver = () => boolean;
 
 interface Repeated {
@@ -57,7 +57,7 @@ export class LogThrottle {
     emit(sentence);
   }
 
-  /** Logs the count of repetitions after each minute. Forgets the message if there are none, or its trouble is over. */
+  /** Logs the number of repetitions once a minute. Forgets the message if there were none, or its problem is over. */
   #wait(key: string, message: Repeated): void {
     const end = () => {
       if (message.left === 0 || message.isOver?.()) this.#recent.delete(key);

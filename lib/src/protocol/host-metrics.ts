@@ -100,7 +100,7 @@ export function addHostMetrics(add: AddMetric, groups: readonly HostGroup[]): vo
   add('script_duration_seconds', times);
 }
 
-/** Adds the state of the host's watchdog, which all its groups share. Undefined: it has none, or is not heard. */
+/** Adds the state of the host's watchdog, which all groups share. Adds nothing if there is no watchdog to report. */
 export function addWatchdogMetric(add: AddMetric, watchdog: WatchdogState | undefined): void {
   if (watchdog === undefined) return;
   const states = WATCHDOG_STATES.map((state): Sample => [state === watchdog.state, { state }]);

@@ -11,12 +11,12 @@ export interface DataPoint {
   readonly host: string;
 }
 
-/** D15: the form of a text that identifies a server's process. */
+/** D15: the format of an incarnation, the text that identifies one run of a server's process. */
 export const INCARNATION_PATTERN = /^[A-Za-z0-9.-]{1,128}$/;
 
 export interface UnprovenStandby {
   readonly host: string;
-  /** Its server's process before the maintenance. Undefined: unknown. */
+  /** The incarnation of its server before the maintenance, if known. */
   readonly incarnation: string | undefined;
 }
 

@@ -3,7 +3,7 @@
 /** The check that koi-runner reports as failed for such a service. Its text is the script's error. */
 export const DOWN_CHECK = 'is-down';
 
-/** Returns the sentences about a service that a host has left behind, with the remedy. */
+/** Describes a service that a host could not stop, and what to do about it. */
 export function describeLeftover(service: string, host: string, failure: string): string {
   const remedy = `Fix the cause on ${host}, or reboot that host. koi retries the script until it succeeds`;
   return `${service} may still be active on ${host}: ${failure.replace(/\.$/, '')}. ${remedy}`;

@@ -13,9 +13,9 @@ import type { DialTls } from '../tls/tls-dial.ts';
 const ECHO_BYTES = 10 * 1024;
 
 /**
- * `stuck-after-greeting`: a new connection has carried the small messages of its start, but not the echo. `stuck`: the
- * elector's host has accepted the connection, and nothing more is known. `unknown`: there was no connection, or the
- * call was refused.
+ * `stuck-after-greeting`: the small messages of a new connection's handshake got through, but the echo did not.
+ * `stuck`: the elector's host accepted the connection, but no answer came. `unknown`: no connection could be made, or
+ * the call was refused.
  */
 export type EchoResult = 'passed' | 'stuck-after-greeting' | 'stuck' | 'unknown';
 
@@ -29,7 +29,7 @@ export const echoService = {
 export interface EchoOptions {
   readonly address: string;
   readonly tls: DialTls | undefined;
-  /** How long connecting may take, and then the echo. */
+  /** The timeout for connecting, and again for the echo. */
   readonly within: Duration;
 }
 

@@ -1,5 +1,6 @@
-// Finds out whether this daemon's links to the electors would carry a failover. Heartbeats do not show that: they are
-// small, and the votes and reports of a failover are not. And the leader does not see the links between other hosts.
+// Tests whether this daemon's links to the electors would carry a failover. Heartbeats do not prove that, because they
+// are small, while the votes and reports of a failover are large. Each daemon tests its own links, because the leader
+// cannot see those between other hosts.
 import { deepEqual } from '../base/deep-equal.ts';
 import type { Clock, Duration, Instant } from '../base/time.ts';
 import type { Link } from '../rpc/link.ts';
@@ -8,7 +9,7 @@ import type { DialTls } from '../tls/tls-dial.ts';
 import { type EchoResult, LinkEcho } from './link-echo.ts';
 import type { LinkFault } from './link-fault.ts';
 
-/** The other times are counted in these ticks, so that a pause of this process is not blamed on a link. */
+/** Delays are counted in ticks of this length, so that a pause of this process is not blamed on a link. */
 const TICK: Duration = 1_000;
 
 /** The pause after an echo, and the shorter one while the link has a fault. */
@@ -18,10 +19,10 @@ const FAULTY_REST_TICKS = 5;
 /** A stream may be down for this long, as while a daemon restarts. */
 const DOWN_TICKS_MAX = 5;
 
-/** So many echoes in a row must get stuck. A busy link or a pause of the elector may cost one or two. */
+/** A fault needs this many stuck echoes in a row. A busy link or a paused elector may cause one or two. */
 const STUCK_MIN = 3;
 
-/** The least time that an echo gets. It allows for several retransmissions. */
+/** The shortest timeout for an echo. It allows for several retransmissions. */
 const ECHO_WITHIN_MIN: Duration = 3_000;
 
 /** The daemon's stream to an elector. */
@@ -39,14 +40,14 @@ class Trial {
   readonly stream: Stream;
   readonly echo: Echo;
   readonly #clock: Clock;
-  /** When the stream was last seen to work anew. */
+  /** When the last working stream was opened. A different time means that the daemon has reconnected. */
   #openedAt: Instant | undefined;
   /** Whether the echo's connection is older than the stream. */
   #isOutdated = false;
   #isSending = false;
   #restTicks = 0;
   #downTicks = 0;
-  /** The number of the last echoes that got stuck, and how many of those did so while small messages passed. */
+  /** How many echoes in a row got stuck, and how many of them did so while small messages got through. */
   #stuck = 0;
   #stuckAlone = 0;
 
@@ -63,15 +64,15 @@ class Trial {
   }
 
   /**
-   * Counts one tick, and sends an echo if one is due. `isCutOff`: this host reaches no other one, so its silence says
-   * nothing about this link. `isCovered`: another daemon of this host sends echoes over it.
+   * Counts one tick, and sends an echo if one is due. `isCutOff`: this host reaches no other host, so this link is not
+   * to blame. `isCovered`: another daemon on this host already tests this link.
    */
   async tick({ isCutOff = false, isCovered = false }): Promise<void> {
     const { stream } = this;
     const works = isUp(stream);
     this.#downTicks = works || isCutOff ? 0 : this.#downTicks + 1;
     if (works && stream.openedAt !== this.#openedAt) {
-      // A new stream may have another packet size, route or certificate, and the echo has to have the same.
+      // A new stream may have a different packet size, route or certificate, so the echo must reconnect too.
       this.#openedAt = stream.openedAt;
       this.#isOutdated = true;
       this.#restTicks = 0;
@@ -103,7 +104,7 @@ class Trial {
     this.#stuck = isStuck ? this.#stuck + 1 : 0;
     if (!isStuck) this.#stuckAlone = 0;
     else if (wasHeard || result === 'stuck-after-greeting') this.#stuckAlone += 1;
-    // A suspicion is settled at once.
+    // After a stuck echo, the next one follows at once to confirm or rule out the fault.
     if (isStuck && this.#stuck < STUCK_MIN) this.#restTicks = 0;
     else this.#restTicks = isStuck || !isUp(this.stream) ? FAULTY_REST_TICKS : REST_TICKS;
   }
@@ -120,8 +121,8 @@ export interface LinkTrialOptions {
 }
 
 /**
- * Tries the links of a daemon from `start` to `stop`. A runner leaves the echoes to the elector of its own host while
- * it hears that one, because their packets take the same way.
+ * Tests a daemon's links between `start` and `stop`. While a runner is connected to the elector on its own host, it
+ * leaves the echoes to that elector, because their packets take the same route.
  */
 export class LinkTrials {
   readonly #options: LinkTrialOptions;
@@ -137,7 +138,7 @@ export class LinkTrials {
       .map((stream) => new Trial(stream, echoTo(stream.peer), clock));
   }
 
-  /** Undefined: there are none. */
+  /** The current faults, or undefined if there are none. */
   get faults(): readonly LinkFault[] | undefined {
     const faults = this.#trials.flatMap(({ stream, fault: kind }) =>
       kind === undefined ? [] : { elector: stream.peer, kind },
@@ -167,7 +168,7 @@ export class LinkTrials {
   }
 }
 
-/** Returns the function that creates the real echo to an elector of this list. */
+/** Returns a function that creates the `LinkEcho` for one of these electors. */
 export function echoesTo(
   electors: readonly { readonly name: string; readonly address: string }[],
   { silenceMax }: Pick<ReconnectPolicy, 'silenceMax'>,

@@ -17,10 +17,10 @@ export const ASIDE_CHECK = 'files-set-aside';
 /** K6: the checks under which koi-runner reports how the packages and paths in a service's key `same` differ. */
 export const SAME_CHECKS = { packages: 'same-packages', files: 'same-files' } as const;
 
-/** K6: the check that is awaited until the first comparison, and warns while there is no recent one. */
+/** K6: the check that is pending until the first comparison, and warns if the last one is too old. */
 export const COMPARISON_CHECK = 'comparison';
 
-/** K6: whether a check is one of the comparison of a service's packages and paths. */
+/** K6: whether a check comes from the comparison of a service's packages and paths. */
 export function isOfComparison({ name }: Pick<Check, 'name'>): boolean {
   return name === SAME_CHECKS.packages || name === SAME_CHECKS.files || name === COMPARISON_CHECK;
 }

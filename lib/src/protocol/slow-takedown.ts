@@ -2,7 +2,7 @@
 import { type Duration, describeDuration } from '../base/time.ts';
 import type { SlowTakedown } from './report.ts';
 
-/** Says which service is too slow on a host, and what follows. The caller adds the remedy. */
+/** Warns that a lost lease would reset a host because a service is too slow. The caller adds the remedy. */
 export function describeSlowTakedown(
   host: string,
   { service, demotion }: Omit<SlowTakedown, 'neededGrace'>,

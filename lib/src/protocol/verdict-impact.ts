@@ -12,7 +12,7 @@ export const MEANINGS: Readonly<Record<Impact, string>> = {
   'not-serving': 'OUTAGE, nobody is serving',
 };
 
-/** Returns the items with the worst impact first, and otherwise in their order. */
+/** Sorts items by their impact, the worst first. Items with the same impact keep their order. */
 export function worstFirst<Item extends { readonly impact?: Impact | undefined }>(
   items: readonly Item[],
 ): readonly Item[] {

@@ -13,6 +13,6 @@ export interface WatchdogState {
   readonly problem: string;
   /** The device's shortest timeout; 0: not known. */
   readonly shortest: Duration;
-  /** If `device` is a path: the name by which this device is found again after a boot. Absent: it has none. */
+  /** If `device` is a path, a name for the same device that survives a reboot. Absent if there is none. */
   readonly lastingName?: string | undefined;
 }

@@ -11,7 +11,7 @@ const kind = enumCodec<LinkFault['kind'], LinkFaultKind>(LinkFaultKind);
 
 const linkFault = w.message('link_fault', {
   elector: w.name,
-  // A value of a later release must not cost the heartbeat.
+  // An unknown value from a later release must not invalidate the whole heartbeat.
   kind: { ...kind, fromWire: (wire: LinkFaultKind) => kind.find(wire) ?? 'cut' },
 } satisfies w.Table<LinkFault>);
 

@@ -1,5 +1,5 @@
-// A runner's second connection to an elector, for calls with large messages that no report must wait behind. It is made
-// at the first call, and only while the runner's stream to that elector is open.
+// A runner's second connection to an elector, so that large messages do not delay its reports. It is opened by the
+// first call, and only while the runner's stream to that elector is open.
 import type { DescService } from '@bufbuild/protobuf';
 import type { Duration, Instant } from '../base/time.ts';
 import type { DialTls } from '../tls/tls-dial.ts';
@@ -19,7 +19,9 @@ export class SideConnection<Service extends DescService> {
   readonly #options: SideOptions;
   readonly #onClose: () => void;
   #connection: Promise<Connection> | undefined;
-  /** When the runner's stream had opened at the last call. After a new one, the elector may have restarted. */
+  /**
+   * When the runner's stream was opened, as of the last call. A newer stream may mean that the elector has restarted.
+   */
   #openedAt: Instant | undefined;
 
   constructor(service: Service, options: SideOptions, onClose = () => {}) {

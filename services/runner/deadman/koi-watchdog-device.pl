@@ -38,7 +38,7 @@ sub find_softdog {
     return $node;
 }
 
-# What the kernel's log still has. Empty without the right to read it.
+# Returns the contents of the kernel's log buffer, or nothing if it cannot be read.
 sub kernel_log {
     open(my $log, '<', '/dev/kmsg') or return '';
     fcntl($log, F_SETFL, O_NONBLOCK) or return '';
@@ -58,8 +58,9 @@ sub module_options {
     return $text;
 }
 
-# Whether softdog would only log the end of its timer. /sys does not show that parameter, but softdog logs it when it is
-# loaded. If that line is gone, the configuration is the best evidence. No program is started, since a timer may run.
+# Whether softdog would only log a timeout instead of resetting the host. /sys does not show that parameter, but softdog
+# logs it when it is loaded. If that line is gone, the configuration is the best evidence. This starts no program,
+# because the watchdog's timer may be running.
 sub is_softdog_harmless {
     my @logged = kernel_log() =~ /softdog: .*initialized\. soft_noboot=(-?\d+)/g;
     return $logged[-1] != 0 if @logged;
@@ -87,7 +88,7 @@ sub node_of {
     return $node;
 }
 
-# The name that finds a device again after a boot, if it is named by its path. Empty if no such name is certain.
+# For a device that is given by its path, returns a name that survives a reboot. Empty if there is no unique one.
 sub lasting_name {
     my ($name, $identity) = @_;
     return '' if $name !~ m{^/};

@@ -17,7 +17,7 @@ async function carryOut(order: SurveyOrder): Promise<SurveyResult> {
   const { service, same, differs, neighbours, earlier, master, hasChecks } = order;
   try {
     const { files, packaged } = findUnitFiles(same.units ?? [], order.packaged);
-    // A standby that lacks a unit or a script cannot tell by itself that these belong to the service.
+    // A standby that lacks a unit or a script learns only from the master that the file belongs to the service.
     const inherited =
       same.units && (master ? decodeManifest(master.manifest).scope.unitFiles : order.inherited);
     const named = withUnitFiles(scopeOf(service, same, []), files, inherited);

@@ -1,9 +1,9 @@
-// Says what an accepted loss does to the volumes of the agent `drbd`, of which koi sets nothing aside.
+// Warns that an accepted loss overwrites the volumes of the agent `drbd`, because koi keeps no copy of them.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { hasAgent } from '@koi/lib/settings/setting-digests';
 import { replicatedLines } from '../render/cluster-page.ts';
 
-/** Returns a warning for each such volume of a group. */
+/** Returns a warning for each DRBD volume of a group. */
 export function describeDiscardedVolumes({
   runners,
   replicated,

@@ -19,8 +19,8 @@ interface Mistake {
   /** The index of the wrong entry, if the setting is a list. */
   readonly index?: number;
   readonly text: string;
-  /** Whether the setting is well-formed, and this host only lacks what it names. */
-  readonly isLack?: boolean;
+  /** Whether the setting itself is valid, but names something that does not exist on this host. */
+  readonly isMissing?: boolean;
 }
 
 interface Values {
@@ -46,9 +46,9 @@ const NOT_FOUND = 2;
 
 const OCF_AGENTS = '/usr/lib/ocf/resource.d';
 
-function lack(setting: string, what: string, remedy = 'install it'): Mistake {
+function missing(setting: string, what: string, remedy = 'install it'): Mistake {
   const text = `${what} does not exist on this host: ${remedy}, or correct the name`;
-  return { setting, text, isLack: true };
+  return { setting, text, isMissing: true };
 }
 
 function hasUnit(name: string): boolean {
@@ -56,18 +56,18 @@ function hasUnit(name: string): boolean {
   return UNIT_PATH.some((place) => files.some((file) => existsSync(join(place, file))));
 }
 
-/** `wanted` describes a unit of one of these types. */
+/** Checks that a setting names an existing unit of one of these types. `wanted` describes those for the message. */
 function unitMistakes(
   setting: string,
   name: string,
   types: readonly string[],
   wanted: string,
 ): readonly Mistake[] {
-  if (isUnitOfType(name, ...types)) return hasUnit(name) ? [] : [lack(setting, name)];
+  if (isUnitOfType(name, ...types)) return hasUnit(name) ? [] : [missing(setting, name)];
   return [{ setting, text: `must name ${wanted}` }];
 }
 
-function ofUnit({ text, list }: Values): readonly Mistake[] {
+function checkUnit({ text, list }: Values): readonly Mistake[] {
   const service = 'a single service, such as nginx.service';
   const trigger = 'sockets, timers or path units, as in [shop.socket, shop.timer]';
   return [
@@ -85,46 +85,46 @@ function ofUnit({ text, list }: Values): readonly Mistake[] {
   ];
 }
 
-function ofTimer({ text }: Values): readonly Mistake[] {
+function checkTimer({ text }: Values): readonly Mistake[] {
   const wanted = 'a single timer, such as certbot.timer. Give each timer a service of its own';
   return unitMistakes('unit', fullTimerName(text('unit')), ['timer'], wanted);
 }
 
-async function ofDrbd({ text, list, host }: Values): Promise<readonly Mistake[]> {
+async function checkDrbd({ text, list, host }: Values): Promise<readonly Mistake[]> {
   const [hosts, device, directory] = [list('hosts'), text('device'), tidyPath(text('directory'))];
   const objections = objectionsToVolume({ hosts, device, directory, volume: text('volume') });
   if (objections.length > 0 || !hosts.includes(host)) return objections;
   const link = objectionToLinks(directory, await DISK.realPath(directory));
   return [
     ...(link === undefined ? [] : [{ setting: 'directory', text: link }]),
-    ...(existsSync(directory) ? [] : [lack('directory', directory, 'create it')]),
-    ...(existsSync(device) ? [] : [lack('device', device, 'attach it')]),
+    ...(existsSync(directory) ? [] : [missing('directory', directory, 'create it')]),
+    ...(existsSync(device) ? [] : [missing('device', device, 'attach it')]),
   ];
 }
 
-/** A program without a path is left to the agent, which has its own PATH and working directory. */
-function ofCommand({ text, list }: Values): readonly Mistake[] {
+/** Checks the program and the user. A relative program is skipped: the agent has its own PATH and working directory. */
+function checkCommand({ text, list }: Values): readonly Mistake[] {
   const [[program = ''], user] = [list('command'), text('user')];
   const lacksUser = user !== '' && spawnSync('getent', ['passwd', '--', user]).status === NOT_FOUND;
   return [
-    ...(program.startsWith('/') && !existsSync(program) ? [lack('command', program)] : []),
-    ...(lacksUser ? [lack('user', `the user ${user}`, 'create it')] : []),
+    ...(program.startsWith('/') && !existsSync(program) ? [missing('command', program)] : []),
+    ...(lacksUser ? [missing('user', `the user ${user}`, 'create it')] : []),
   ];
 }
 
-/** The message does not quote a parameter, which may be a password. */
-function ofOcf({ text, list }: Values): readonly Mistake[] {
+/** Checks the resource agent and its parameters. No message quotes a parameter, because it may be a password. */
+function checkOcf({ text, list }: Values): readonly Mistake[] {
   const program = join(OCF_AGENTS, text('resource-agent'));
   const form = 'must have the form name=value, such as ip=192.0.2.10';
   return [
-    ...(existsSync(program) ? [] : [lack('resource-agent', program)]),
+    ...(existsSync(program) ? [] : [missing('resource-agent', program)]),
     ...list('parameters').flatMap((line, index) =>
       /^\s*(\w+=|#|$)/.test(line) ? [] : { setting: 'parameters', index, text: form },
     ),
   ];
 }
 
-function ofVirtualAddress({ list }: Values): readonly Mistake[] {
+function checkVirtualAddress({ list }: Values): readonly Mistake[] {
   const text = 'must be the name of one BIRD protocol. Write several as [one, two]';
   return list('bgp-sessions').flatMap((entry, index) =>
     /^[\w.:-]{1,64}$/.test(entry) ? [] : { setting: 'bgp-sessions', index, text },
@@ -134,34 +134,34 @@ function ofVirtualAddress({ list }: Values): readonly Mistake[] {
 const BY_AGENT: Readonly<
   Record<string, (values: Values) => readonly Mistake[] | Promise<readonly Mistake[]>>
 > = {
-  'systemd-unit': ofUnit,
-  'systemd-timer': ofTimer,
-  drbd: ofDrbd,
-  command: ofCommand,
-  ocf: ofOcf,
-  'virtual-ip': ofVirtualAddress,
+  'systemd-unit': checkUnit,
+  'systemd-timer': checkTimer,
+  drbd: checkDrbd,
+  command: checkCommand,
+  ocf: checkOcf,
+  'virtual-ip': checkVirtualAddress,
 };
 
 /**
- * Returns the errors in the settings of a koi-service.yaml. With `warnOfLack`, what this host only lacks goes there
- * instead: a service that is not installed yet may come before its unit or its directory.
+ * Returns the errors in the settings of a koi-service.yaml. If `warnOfMissing` is given, anything that does not exist
+ * on this host is only a warning, because a service may be prepared before its unit or its directory.
  */
 export async function checkAgentSettings(
   file: string,
   settings: ServiceSettings,
   host: string,
-  warnOfLack?: (text: string) => void,
+  warnOfMissing?: (text: string) => void,
 ): Promise<readonly ConfigProblem[]> {
   const text = (name: string) => settings.variables[variableOf({ name })] ?? '';
   const list = (name: string) => (text(name) === '' ? [] : text(name).split('\n'));
   const mistakes = (await BY_AGENT[agentNameOf(settings)]?.({ text, list, host })) ?? [];
   if (mistakes.length === 0) return [];
   const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
-  return mistakes.flatMap(({ setting, index, text: cause, isLack }) => {
+  return mistakes.flatMap(({ setting, index, text: cause, isMissing }) => {
     const isEntry = index !== undefined && source.has([setting, index]);
     const problem = source.atValue(isEntry ? [setting, index] : [setting], cause);
-    if (!isLack || warnOfLack === undefined) return problem;
-    warnOfLack(describeProblem(problem));
+    if (!isMissing || warnOfMissing === undefined) return problem;
+    warnOfMissing(describeProblem(problem));
     return [];
   });
 }

@@ -14,10 +14,12 @@ import { TooLargeError, walkTree } from '@koi/lib/installation/tree-walk';
 import { type FolderEntry, pathOf } from '@koi/lib/services/service-place';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 
-/** With more files, only a survey shows whether their list is too large. That takes time, since it reads them all. */
+/**
+ * A list of up to this many files always fits. Larger trees need a survey, which is slow because it reads every file.
+ */
 const FILES_THAT_ALWAYS_FIT = 4_000;
 
-/** Returns an error for each service among those of all groups whose paths are too large to compare. */
+/** Returns an error for each service, in any group, whose paths are too large to compare. */
 export async function checkComparedPaths(
   entries: readonly FolderEntry[],
   { runner }: Config,

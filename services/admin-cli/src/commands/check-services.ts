@@ -95,7 +95,7 @@ export async function checkServices(
   problems.push(
     ...(await checkComparedPaths(all, surroundings.config, (text) => warnings.push(text))),
   );
-  // `checkFiles` has compared the services of its agent with each other.
+  // `checkFiles` has already reported the clashes between services with the agent `files`.
   const clashes = (await clashesAmong(all)).filter(
     ({ entry, rival, clash }) =>
       clash[0].kind === 'name' || !(copiesFiles(entry) && copiesFiles(rival)),
@@ -108,7 +108,9 @@ function copiesFiles({ place }: FolderEntry): boolean {
   return place.kind === 'directory' && !!place.settings && agentNameOf(place.settings) === 'files';
 }
 
-/** M17: returns a clash as an error at the line of its setting, or of the agent if the setting has its default. */
+/**
+ * M17: turns a clash into an error that points at its setting, or at `agent` if the file does not have that setting.
+ */
 async function problemOf({
   entry,
   clash: [{ setting }],

@@ -41,7 +41,7 @@ export const run: Run<{ host?: string; wait?: boolean }> = async (
 function restartServiceChange(name: string, named: string): ClusterChange {
   let order = { runner: named, restartOrder: 0n };
   let isConfirmed = false;
-  // Each failure raises this count, also one that is over before koi-admin sees it.
+  // Each failure raises this count, so koi-admin notices even one that is already over when it looks.
   let restarts: bigint | undefined;
   const goal = (now: Cluster, before: Cluster) => {
     const host = runnerOf(now, order.runner);

@@ -47,7 +47,7 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
   const cluster = clusterOf(whole, group);
   const verdict = verdictIn(whole, group);
   const { master, epoch, maintenance, manual, target, warnings, waiting } = cluster;
-  // A wait without an end is the verdict's cause. Only this line can say how long another one takes.
+  // The verdict already shows an indefinite wait as its cause. A timed wait needs its own line, to show the time.
   const isCause = cluster.waitingFor === undefined && verdict.reasons[0]?.endsWith(waiting);
   const showsWait = waiting !== '' && !isCause;
   const name = master === '' ? span('nobody', 'bad') : span(master, 'good');

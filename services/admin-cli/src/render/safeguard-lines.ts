@@ -9,7 +9,7 @@ const STATES: Readonly<Partial<Record<WatchdogState, string>>> = {
   [WatchdogState.FAILED]: 'failed',
 };
 
-/** Returns the line on these hosts' watchdogs. If none has a watchdog, only `isFull` says so. */
+/** Returns a line about these hosts' watchdogs. If no host has one, the line is left out unless `isFull` is set. */
 export function watchdogLines(hosts: readonly Safeguards[], isFull: boolean): readonly Span[] {
   const known = hosts.filter(({ fenceHook }) => fenceHook !== undefined);
   if (!known.some(({ watchdog }) => isFull || watchdog !== undefined)) return [];
@@ -21,7 +21,7 @@ export function watchdogLines(hosts: readonly Safeguards[], isFull: boolean): re
   return [span(`watchdog: ${parts.join(', ')}`)];
 }
 
-/** A path may lead to another device after a boot, so this also says which one it is now. */
+/** Names a device. A path may lead to another device after a reboot, so this adds the one that it leads to now. */
 function describeDevice({ device, lastingName }: Watchdog): string {
   return lastingName === '' ? device : `${device}, which is ${lastingName}`;
 }

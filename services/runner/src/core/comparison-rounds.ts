@@ -29,13 +29,13 @@ export interface ComparisonFindings {
   readonly problem: string;
   /** When the service got the key `same`, or this koi-runner first saw it. */
   readonly addedAt: Instant;
-  /** When the last survey began that has ended. Before the first one, as `addedAt`. */
+  /** When the last completed survey began. Until there is one, it equals `addedAt`. */
   readonly surveyedAt: Instant;
   /** When an elector last had the manifest of the present master. */
   readonly fetchedAt: Instant;
 }
 
-/** The master from which this host has taken over, with the checks that it had against that one until then. */
+/** The master from which this host took over, and the result of this host's last comparison with it. */
 export interface Predecessor {
   readonly host: string;
   readonly compared: readonly Check[];
@@ -78,7 +78,8 @@ export class ComparisonRounds {
     const wasMaster = this.isMaster;
     this.#master = master;
     this.#masterSince = now;
-    // A failover needs the processor more. A former master notes its state, to notice a later repair (K2).
+    // A new master skips the survey, to leave the CPU to the failover. A former master needs one to notice a repair
+    // (K2).
     if (wasMaster) this.surveyNow();
     this.exchangeNow();
   }
@@ -157,7 +158,10 @@ export class ComparisonRounds {
   }
 }
 
-/** Returns a standby's failed check for it as master, since no other host reports it while the predecessor is down. */
+/**
+ * Returns the check that this host failed as a standby, for it to report as master. While its predecessor is down, no
+ * other host would report the difference.
+ */
 function inheritedFor(own: Check, predecessor: Predecessor | undefined): Check | undefined {
   const failed = predecessor?.compared.find(
     ({ name, result }) => name === own.name && result === 'failed',
@@ -170,7 +174,7 @@ function inheritedFor(own: Check, predecessor: Predecessor | undefined): Check |
   return { ...failed, text };
 }
 
-/** A master that serves its clients has not failed, whatever it lacks. */
+/** Turns a failed check into a warning: a master that serves its clients has not failed, whatever it lacks. */
 function asWarning({ name, result, text }: Check): Check {
   return { name, result: result === 'failed' ? 'warning' : result, text };
 }

@@ -19,7 +19,7 @@ interface FailedStopsDependencies {
   readonly supervision: Supervision;
   readonly lostLease: LostLeaseSteps;
   readonly say: Say;
-  /** Whether this master has to go in any case: it shuts down, has declined, or the switchover is forced. */
+  /** Whether this master must step down regardless: it is shutting down, has declined, or the switchover is forced. */
   readonly mustGo: (now: Instant) => boolean;
 }
 
@@ -27,7 +27,7 @@ export class FailedStops {
   /** When this host stops waiting for its reset. */
   deadline: Instant = NEVER;
   readonly #parts: FailedStopsDependencies;
-  /** Whether this master has demoted all other services in vain. */
+  /** Whether this master demoted all its other services, and then could not step down. */
   #wasStuck = false;
 
   constructor(parts: FailedStopsDependencies) {
@@ -39,12 +39,12 @@ export class FailedStops {
     return this.#parts.supervision.services.filter((one) => one.mayBeActive && !one.promoted);
   }
 
-  /** Whether it is still open what becomes of a service that may be active. */
+  /** Whether a service may still be active, and this host has not decided yet what to do about it. */
   get isUndecided(): boolean {
     return this.#parts.supervision.services.some(({ leftover }) => leftover?.stage === 'held');
   }
 
-  /** Whether everything is down but the services whose stop has failed again after their kill. */
+  /** Whether all services are down, except those whose stop failed again after they were killed. */
   get #isStuck(): boolean {
     return !this.#parts.supervision.services.some(({ promoted }) => promoted) && this.isUndecided;
   }
@@ -56,7 +56,9 @@ export class FailedStops {
     return supervision.services.some((one) => one.hasData && one.epoch === ownLease.record.epoch);
   }
 
-  /** Whether the leader asks for the role, and this master could still keep it. `failing` is left out. */
+  /**
+   * Whether the leader has asked this master to step down, but it could still stay. A failure of `failing` is ignored.
+   */
   #isPlanned(now: Instant, failing?: Service): boolean {
     const { ownLease, supervision, mustGo } = this.#parts;
     if (!ownLease.holding(now) || ownLease.mayBeMaster(now) || mustGo(now)) return false;
@@ -66,8 +68,8 @@ export class FailedStops {
   }
 
   /**
-   * Defers the failure of a planned demotion until the service's stop has ended. Returns true if it is deferred. It is
-   * not if the service could not be restarted in place: it is one of koi's databases, or its files forbid that.
+   * Defers the failure of a planned demotion until the service's stop script has ended, and returns whether it did. It
+   * never does for a service that cannot be restarted in place: one of koi's databases, or one with invalid files.
    */
   hold(failure: ServiceFailure, now: Instant): boolean {
     const service = this.#parts.supervision.services.find(({ name }) => name === failure.service);
@@ -110,7 +112,7 @@ export class FailedStops {
   #serveAgain(): void {
     for (const service of this.#parts.supervision.services) {
       const { leftover } = service;
-      // This host has the role again, and so it answers for what it has left behind before.
+      // This host is master again, so it is responsible again for a service that it had abandoned.
       if (leftover?.stage === 'abandoned') service.leftover = { ...leftover, stage: 'held' };
       if (!this.#wasStuck || leftover !== undefined || service.promoted) continue;
       // A demotion may have stopped a server, which has to be found and started first.
@@ -120,7 +122,7 @@ export class FailedStops {
     this.#wasStuck = false;
   }
 
-  /** Decides for a master that has been asked for its role, and still has its lease. */
+  /** Decides what a master does that was asked to step down, and still has its lease. */
   #stepDown(now: Instant): void {
     const { supervision, lostLease, options, say } = this.#parts;
     if (!this.#isStuck) return;
@@ -138,7 +140,10 @@ export class FailedStops {
     }
   }
 
-  /** Keeps the watchdog running, and stops that only if the host has outlived its fence. */
+  /**
+   * Waits for the watchdog or the fence hook to reset this host. If that does not happen in time, abandons the
+   * services.
+   */
   #awaitReset(now: Instant): void {
     const { fenceAt, demoteGrace } = this.#parts.ownLease.record;
     if (fenceAt !== NEVER) return;

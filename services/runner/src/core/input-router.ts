@@ -167,7 +167,7 @@ export class InputRouter {
     replicas.ask(assignment.seal ?? 0, services);
     data.ask(assignment.dataRound ?? 0, services);
     if (wasInMaintenance && !this.#parts.maintenance) supervision.requireProof();
-    // A runner that was cut off may hear only of the end of a maintenance.
+    // A runner that was cut off may have missed the start of a maintenance, so this compares the counts of changes.
     if (ownLease.record.maintenance.change !== maintenance.change && !this.#parts.maintenance)
       replicas.withdrawDurable(services);
     containment.hear(assignment.restartOrders ?? []);

@@ -16,7 +16,7 @@ interface KillSurvivorsDependencies {
 }
 
 export class KillSurvivors {
-  /** When this host stops waiting for them. */
+  /** When this host stops waiting for the killed processes to end. */
   deadline: Instant = NEVER;
   readonly #parts: KillSurvivorsDependencies;
 

@@ -34,7 +34,9 @@ export class RecordKeeper {
     return kept;
   }
 
-  /** D16: until the first bulletin arrives, the files of the previous process stay as they are. */
+  /**
+   * D16: returns the effect that updates the files `alone`, if needed. They stay as they are until the first bulletin.
+   */
   #aloneChanges({ subscriber, servicesAlone: services }: RunnerParts): readonly Effect[] {
     if (subscriber.bulletin === undefined || deepEqual(services, this.#keptAlone)) return [];
     this.#keptAlone = services;

@@ -15,7 +15,7 @@ import type { RunnerRecord } from '../core/facts/record.ts';
 import { isInUse } from '../core/service/host-services.ts';
 import { type Holder, type Ruling, ruleOnClashes } from '../core/service/resource-owners.ts';
 
-/** How long links and the configuration files of servers are awaited. The disk with the data may hang. */
+/** How long to wait for reading symbolic links and servers' configuration files, because a data disk may hang. */
 const DISK_WAIT: Duration = 5_000;
 
 export interface GroupAccess {
@@ -39,15 +39,15 @@ interface Group extends GroupAccess {
   entries?: readonly FolderEntry[];
   /** Whether the last reading has failed, as after a rename of the directory. */
   isUnreadable?: boolean;
-  /** The keys of its entries when the other directories were last read for it. */
+  /** The keys that its entries had when they were last compared with the other groups' directories. */
   compared?: readonly string[];
   supervised: readonly Supervised[];
   bulletin?: Bulletin | undefined;
-  /** The sentences about its services, when its core last got them. Undefined: it never has. */
+  /** The messages about its services that its core last received. Undefined until the first reading. */
   told?: readonly string[];
 }
 
-/** Returns a text that changes with everything in a service's files from which its resources follow. */
+/** Returns a cache key made of everything that determines a service's resources. */
 function keyOf(entry: FolderEntry): string {
   const { agent, variables } = (entry.place.kind === 'directory' && entry.place.settings) || {};
   return JSON.stringify([pathOf(entry), agent, variables]);
@@ -78,7 +78,7 @@ function withSettingsOf(previous: FolderEntry, entry: FolderEntry): FolderEntry 
   return { ...previous, place, priority, disabled, objection, descends, noWayDown };
 }
 
-/** Returns what happens to a service and why, and what to do, as the words after its path. */
+/** Describes a ruling, its cause and its remedy. The caller puts the service's path in front. */
 function describeRuling({ kind, clash, rival }: Ruling, isRivalLeaving: boolean): string {
   const cause = describeClash(clash, rival.path);
   if (isRivalLeaving) return `is waiting: it ${cause}, which has to stop first`;
@@ -100,9 +100,9 @@ export class HostResources {
   readonly #groups = new Set<Group>();
   readonly #disk: Disk;
   readonly #diskWait: Duration;
-  /** By `keyOf`. */
+  /** The resources of each entry, by `keyOf`. */
   #resources = new Map<string, readonly Resource[]>();
-  /** The unfinished look at the disk. If the disk hangs, it resolves after the wait, and stays here. */
+  /** The reading of the disk that is in progress. If the disk hangs, this resolves after `DISK_WAIT`, but stays set. */
   #looking: Promise<void> | undefined;
   #hasClash = false;
 
@@ -116,12 +116,16 @@ export class HostResources {
     const group: Group = { ...access, supervised: supervisedIn(found) };
     this.#groups.add(group);
     return {
-      /** Reads the group's directory, and passes the services that its core may have to `use`. Returns them too. */
+      /** Reads the group's directory, and passes the admitted services to `use`. Also returns them. */
       read: async (use: (contents: FolderContents) => void): Promise<FolderContents> => {
         const contents = await readInto(group);
         if (contents.kind === 'folder') await this.#refresh(group, contents.services.map(keyOf));
         // Nothing is awaited between the last look and the ruling, since another reading may bring further entries.
-        for (let entry = this.#unknown(); entry !== undefined; entry = this.#unknown())
+        for (
+          let entry = this.#firstUnresolved();
+          entry !== undefined;
+          entry = this.#firstUnresolved()
+        )
           await this.#find(entry);
         const admitted =
           contents.kind === 'folder' ? { ...contents, services: this.#admit(group) } : contents;
@@ -134,7 +138,7 @@ export class HostResources {
         if (this.#hasClash && !deepEqual(before, group.supervised)) group.wake();
       },
       noteBulletin: (bulletin: Bulletin | undefined): void => {
-        // M6: the first services that a core gets count as promoted if the record is lost. No contested one may.
+        // M6: after a lost record, the services of the first reading count as promoted, which a contested one must not.
         if (bulletin === group.bulletin || group.told === undefined) return;
         group.bulletin = bulletin;
         if (this.#hasClash) group.wake();
@@ -157,11 +161,11 @@ export class HostResources {
     if (hasChanged || this.#hasClash) await this.#lookAtDisk();
   }
 
-  #unknown(): FolderEntry | undefined {
+  #firstUnresolved(): FolderEntry | undefined {
     return this.all().find((entry) => !this.#resources.has(keyOf(entry)));
   }
 
-  /** Finds the resources of an entry. If the disk hangs, its settings have to be enough. */
+  /** Finds the resources of an entry. If the disk hangs, they are derived from its settings alone. */
   async #find(entry: FolderEntry): Promise<void> {
     await this.#lookAtDisk();
     if (this.#resources.has(keyOf(entry)) || this.#looking === undefined) return;
@@ -194,7 +198,7 @@ export class HostResources {
     return this.#looking;
   }
 
-  /** Rules on the services of all groups. */
+  /** Decides all clashes between the services of all groups. */
   #judge() {
     const holders: Holder[] = [];
     const claimants = [...this.#groups].flatMap((group) => {
@@ -224,7 +228,7 @@ export class HostResources {
       const isLeaving = !claimants.some((other) => other === ruling.rival);
       const words = describeRuling(ruling, isLeaving);
       const isWait = isLeaving || ruling.kind === 'pending';
-      // A refused service is in no report, so its rival has the warning.
+      // A refused service appears in no report, so the warning is attached to its rival.
       const warnsAt = ruling.kind === 'refused' ? ruling.rival.path : one.path;
       return { ...one, ...ruling, words, sentence: `${one.path} ${words}`, isWait, warnsAt };
     });

@@ -11,7 +11,7 @@ import { readText } from './process/text-file.ts';
 const ETHERNET = '1';
 const RANDOM_ADDRESS = '1';
 
-/** Returns this machine's boot with the kernel's ID `bootId`, or undefined if nothing tells it from a clone. */
+/** Identifies this machine and the boot with the kernel's ID `bootId`. Undefined if a clone would look the same. */
 export function identifyBoot(bootId: string, root = '/'): Boot | undefined {
   const uuid = readValue(root, 'sys/class/dmi/id/product_uuid');
   const addresses = macAddresses(join(root, 'sys/class/net'));
@@ -47,7 +47,7 @@ function interfacesIn(directory: string): readonly string[] {
   }
 }
 
-/** A member of a bond shows the bond's address, which may be that of any member. */
+/** Returns an interface's own MAC address. A member of a bond normally shows the bond's, which may be any member's. */
 function addressOf(path: string): string {
   return readValue(path, 'bonding_slave/perm_hwaddr') || readValue(path, 'address');
 }
@@ -56,7 +56,7 @@ function readValue(directory: string, file: string): string {
   return readText(join(directory, file)).trim();
 }
 
-/** Short, because each report contains it. */
+/** Returns a digest, which is short because every report contains it. */
 function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }

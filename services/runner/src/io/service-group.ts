@@ -51,7 +51,7 @@ import { TrialGate } from './trial-gate.ts';
 /** How long an ending runner waits until its last report is sent. */
 const LAST_REPORT_TIMEOUT: Duration = 300;
 
-/** M17: all groups of this process share it. */
+/** M17: compares the services of all groups, so there is only one in this process. */
 const hostResources = new HostResources();
 
 const ENDED: FolderContents = { kind: 'folder-failed', reason: 'the group has ended' };
@@ -180,7 +180,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   });
   let { differs } = config.runner;
   const track = new TrackRecordKeeper(config, group, log);
-  /** The failures from before the boot, until the core knows their services. */
+  /** The failures from before the boot. They wait here until the core knows their services. */
   let recalled = record === undefined || record.lost ? track.failures : undefined;
   const lock = new FolderLock(servicesDirectory);
   const folder = createFolderReader(servicesDirectory, log, { lock, found: places });
@@ -191,7 +191,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const { trees } = scripts.state;
   const resources = hostResources.join(
     {
-      // A reading would take the lock again.
+      // Reading the directory after the group has ended would take its lock again.
       read: async () => (hasEnded ? ENDED : await folder.read()),
       wake: () => void (hasEnded || readFolder().catch(onFault)),
       hasProcesses: (service) =>

@@ -14,7 +14,7 @@ import { type Report, servesWithoutFault, type TrackRecord } from '@koi/lib/prot
 import * as v from 'valibot';
 import type { PastFailure } from '../core/facts/input.ts';
 
-/** After a power cut, the time of the last service is at most this much too early. */
+/** How often a serving master stores the time. After a power cut, `servedTime` is at most this much too early. */
 const STORED_EVERY: Duration = 60_000;
 
 const Stored = v.object({
@@ -38,7 +38,7 @@ export class TrackRecordKeeper {
   readonly #file: string;
   readonly #log: Pick<SentenceLog, 'warn'>;
   #present: Stored;
-  /** What was last written, or tried. */
+  /** The record of the last write, even if that failed. */
   #written: Stored | undefined;
   #writing: Promise<void> | undefined;
   #hasFailed = false;

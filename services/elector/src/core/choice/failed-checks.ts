@@ -5,7 +5,9 @@ import { type Check, isOfComparison, type Prevented } from '@koi/lib/protocol/se
 
 export type FailedCheck = Check & { readonly service: string };
 
-/** The check of koi's SQL agents that fails if a server may lack commits, or have its own. */
+/**
+ * The check of koi's SQL agents that fails if a server may lack commits, or may have commits that the primary lacks.
+ */
 export const OWN_HISTORY_CHECK = 'own-history';
 
 export function hasFailedCheck({ services }: Report): boolean {
@@ -60,7 +62,9 @@ export function concernsOnlyItsService(
   return services.some((one) => one.name === service && one.contained);
 }
 
-/** K2, K3, K6: whether this is an application's check that is only awaited, as after each change of the role. */
+/**
+ * K2, K3, K6: whether this is an application's check or a comparison that has no result yet, as after a role change.
+ */
 export function isAwaitedApplication({ name, untried = false }: Check): boolean {
   const isOwn = name === APPLICATION_CHECKS.master || name === APPLICATION_CHECKS.standby;
   return untried && (isOwn || isOfComparison({ name }));

@@ -19,8 +19,8 @@ import { doubtedAmong } from './unproven-standbys.ts';
 import { adviceInUpgrade } from './upgrade-hold.ts';
 
 /**
- * Says why the `awaited` members of a set have not sealed, and what to do. The first case that applies decides.
- * `atRisk`: all services that are waiting, since an accepted loss applies to each of them.
+ * Explains why the `awaited` members of a set have not sealed, and what to do. `atRisk` lists all waiting services,
+ * because accepting a loss would affect each of them.
  */
 export function adviceOnMissingData(
   set: InSyncSet,
@@ -36,7 +36,7 @@ export function adviceOnMissingData(
   );
 }
 
-/** D12: returns the remedy if awaited hosts cannot seal for lack of the service, or all heard hosts lack it. */
+/** D12: returns advice if the service was removed from an awaited host, or from all responding hosts. */
 function adviceAfterRemoval(service: string, awaited: readonly string[], input: RuleInput) {
   const heard = input.charter.runners.filter((name) => isHeard(name, input));
   const without = heard.filter((name) => hasRemoved(input.roster.get(name), service));
@@ -44,7 +44,9 @@ function adviceAfterRemoval(service: string, awaited: readonly string[], input: 
   return hosts.length === 0 ? undefined : describeRemoved(service, hosts);
 }
 
-/** Describes the wait if all awaited hosts are only starting their servers. Nobody should give up their data then. */
+/**
+ * Describes the wait if all awaited hosts are just starting their servers, which is no reason to give up their data.
+ */
 function describeStart(service: string, awaited: readonly string[], input: RuleInput) {
   const isStarting = (name: string) =>
     isHeard(name, input) && serviceOf(input.roster.get(name), service)?.state === 'starting';
@@ -76,29 +78,29 @@ function describeMissing(
   const accept = `accept the loss of data in ${atRisk.join(' and ')}: run ${order}`;
   if (others.length === 0)
     return `${causes}None of the hosts in sync has ${last}. If you cannot get them back, ${accept}`;
-  const hoped = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
+  const mayHaveData = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
   const copies = others.flatMap((host) => {
     const { data = NO_DATA } = serviceOf(input.roster.get(host), service) ?? {};
     return data === NO_DATA ? [] : [{ host, data }];
   });
-  if (hoped.length === 0 && copies.length > 0) {
+  if (mayHaveData.length === 0 && copies.length > 0) {
     const doubt = `the data on ${hostsIn(copies).join(' and ')} may lack ${last}`;
     return `${causes}${service}: ${doubt}. ${describeNewest(copies)}To continue, ${accept}`;
   }
-  if (hoped.length === 0) {
+  if (mayHaveData.length === 0) {
     const gone = `${last} may have existed only on ${others.join(' and ')}, where the data is gone`;
     return `${causes}${service}: ${gone}. If you cannot get it back, ${accept}`;
   }
-  const absent = hoped.filter((name) => !isHeard(name, input));
+  const absent = mayHaveData.filter((name) => !isHeard(name, input));
   const cure =
     absent.length > 0
       ? `bring ${absent.join(' and ')} back with koi-runner running`
       : `get ${service} running there again`;
-  const wait = `${service} is waiting for ${hoped.join(' and ')}: ${last} may exist only there`;
+  const wait = `${service} is waiting for ${mayHaveData.join(' and ')}: ${last} may exist only there`;
   return `${causes}${wait}. To keep them, ${cure}. If that is impossible, ${accept}`;
 }
 
-/** Says which of several copies has the most data. The sentence ends with a space, and is empty for one copy. */
+/** Says which copy has the most data, with a trailing space. Empty if there is only one copy. */
 function describeNewest(copies: readonly DataPoint[]): string {
   if (copies.length < 2) return '';
   const highest = highestPoint(copies)?.data;

@@ -1,16 +1,16 @@
-// M8: recognizes that the master's host was rebooted, which has ended all that was promoted there. A name does not show
-// that, since a clone has the same one.
+// M8: recognises that the master's host was rebooted, which has stopped everything that was promoted there. The host's
+// name is not enough to tell, because a clone has the same name.
 import { type Charter, commandFor } from '../facts/charter.ts';
 import type { RosterEntry } from './roster.ts';
 
-/** Whether a runner reports another boot of the very machine on which the master has held its epoch. */
+/** Whether a runner reports the same machine as the master's, but a different boot. */
 export function hasRebooted(entry: RosterEntry | undefined, { masterBoot }: Charter): boolean {
   const boot = entry?.report?.boot;
   if (boot === undefined || masterBoot === undefined) return false;
   return boot.machine === masterBoot.machine && boot.id !== masterBoot.id;
 }
 
-/** Whether nothing is promoted on the master's host after its reboot, not even what somebody has started by hand. */
+/** Whether the master's host was rebooted, and has found no promoted service since, not even one started by hand. */
 export function isDownAfterReboot(entry: RosterEntry, charter: Charter): boolean {
   return hasRebooted(entry, charter) && !entry.report?.awaitsStatus && !entry.report?.promoted;
 }

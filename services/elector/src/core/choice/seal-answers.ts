@@ -11,7 +11,7 @@ export interface SealInput extends RuleInput {
   readonly seal: Pick<SealRequest, 'number' | 'answersDueAt'>;
 }
 
-/** D9: what a host has now, and the higher position that it has reported before. */
+/** D9: a host's current position, and the higher one that it reported earlier. */
 export interface SetBack extends DataPoint {
   readonly reported: string;
 }
@@ -20,9 +20,9 @@ export interface SetBack extends DataPoint {
 export const NO_DATA = '0';
 
 /**
- * What the members that have sealed have on disk. D9: one with less than it has reported has not sealed, unless all
- * have answered and one of them has everything that was reported: then waiting would bring nothing more. D15:
- * nor has one that may have got other data during maintenance.
+ * Returns the positions of the members whose seals count. D9: a seal does not count if its host has less data than it
+ * reported earlier, unless all members have answered and one of them has everything that was reported, so that waiting
+ * cannot help. D15: nor does it count if the host's data may have been replaced during maintenance.
  */
 export function sealedOf(set: InSyncSet, input: SealInput): readonly DataPoint[] {
   const all = answersOf(set, input);
@@ -53,7 +53,7 @@ export function setBackOf(
   return { ...point, reported };
 }
 
-/** D3: the positions with which members have answered the request. D8: with `off`, an empty disk is an answer, too. */
+/** D3: returns the positions that members have reported in their seals. D8: with `off`, an empty disk counts too. */
 export function answersOf(
   { service, members, commits }: InSyncSet,
   input: SealInput,

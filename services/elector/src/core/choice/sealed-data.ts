@@ -120,8 +120,9 @@ export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: Se
 }
 
 /**
- * D4: whether an election waits for this host's seal, although enough others have sealed. It has declined lately, maybe
- * because it was elected before its seal and has a later history than those. That could happen again each time.
+ * D4: whether an election waits for this host's seal, although enough other hosts have sealed. That applies to a host
+ * that declined recently: it may have been elected before it sealed, with a later history than the others had. Without
+ * the wait, it could be elected and decline again and again.
  */
 export function owesSealAfterDecline({ report }: RosterEntry, input: SealInput): boolean {
   const { charter, seal, now } = input;

@@ -102,7 +102,7 @@ export function differingValues(host: Measured, model: Measured) {
         ?.checks.find((one) => one.name === name);
       if (own?.result !== 'passed' || own.text === '' || own.text === wanted) return [];
       const { checks: open = [] } = serviceIn(host.report, service) ?? {};
-      // K6: the other check names the package too.
+      // K6: `same-packages` already reports this difference.
       if (name === 'unit-package' && open.some((one) => one.name === SAME_CHECKS.packages))
         return [];
       const key = `${service}.${name}`;

@@ -1,5 +1,5 @@
-// L3: lets a master serve again that has demoted its databases, and then could not stop another service. It cannot
-// release its epoch, and a database is promoted only once in each. So it gets a new one without any election.
+// L3: lets a master serve again after it has demoted its databases, but failed to stop another service. It cannot
+// release its epoch, and a database is promoted only once per epoch, so it gets a new epoch without an election.
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { Charter } from '../facts/charter.ts';
 import type { RosterEntry } from './roster.ts';
@@ -7,7 +7,7 @@ import type { RuleInput } from './rule-input.ts';
 import { nextSetNumber, setsAfterRelease } from './sealed-data.ts';
 import { mayLackMaster } from './vacant-role.ts';
 
-/** Whether the charter's master asks for a new epoch, and has had the lease of this one all the time. */
+/** Whether the master asks for a new epoch, and has held the lease of the current one without a break. */
 export function mayStayInNewEpoch(holder: RosterEntry, { charter, roster, now }: RuleInput) {
   if (!roster.heard(holder, now) || charter.target !== undefined || mayLackMaster(charter))
     return false;
@@ -17,8 +17,8 @@ export function mayStayInNewEpoch(holder: RosterEntry, { charter, roster, now }:
 }
 
 /**
- * Returns the in-sync sets for that epoch. Nobody seals, since no other host has been primary. A database that has
- * shut down in order needs its own last position (D5). Any other one still needs what its election has named.
+ * Returns the in-sync sets for the new epoch. Nobody seals, because no other host has been primary. A database that was
+ * shut down cleanly must still have its own last position (D5), and any other one the position from its election.
  */
 export function setsAfterStay(
   holder: RosterEntry,

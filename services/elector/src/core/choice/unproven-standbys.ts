@@ -29,13 +29,13 @@ export function withUnproven(
 /** Returns the in-sync sets for the start of maintenance, in which all standbys are unproven. */
 export function setsInMaintenance(input: Input): readonly InSyncSet[] {
   const { master, inSync } = input.charter;
-  // Without a master no commit is confirmed, so D9 misses none.
+  // Without a master no commit is confirmed, so the positions that D9 has recorded stay complete.
   if (master === undefined) return inSync;
   return inSync.map((set) => {
     if (set.commits === 'off' || isPlainPrimary(reportOf(master, set, input))) return set;
     const hosts = [...new Set([...set.members, ...set.next])].filter((host) => host !== master);
     const standbys = hosts.map((host) => {
-      // Its present process may be the one that started with other data in the last maintenance.
+      // An existing entry stays: the running server may have started with replaced data during the last maintenance.
       const earlier = set.unproven?.standbys.find((one) => one.host === host);
       if (earlier !== undefined) return earlier;
       return { host, incarnation: reportOf(host, set, input)?.replication?.incarnation };
@@ -50,8 +50,8 @@ export function unprovenHosts({ unproven }: InSyncSet): readonly string[] {
 }
 
 /**
- * Returns those of the hosts that have sealed whose seals do not count: they are unproven, and their servers have been
- * restarted since the maintenance began. Their data do not matter if the primary of that time has sealed too.
+ * Returns the hosts among `sealed` whose seals do not count, because they are unproven and their servers were restarted
+ * after the maintenance began. Returns none if the primary of that time has sealed too, since it has every commit.
  */
 export function doubtedAmong(
   sealed: readonly string[],

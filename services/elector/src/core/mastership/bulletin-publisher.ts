@@ -53,7 +53,7 @@ export class BulletinPublisher {
     if (report === undefined || !hasFailedCheck(report) || other?.report === undefined) return {};
     const standby = other.report;
     const troubled = failedChecks(report).map(({ service }) => service);
-    // K6: a standby that differs from a master in trouble may be the better one.
+    // K6: comparisons do not count here, because a standby that differs from a failing master may be the correct one.
     const own = failedChecks(standby)
       .filter((check) => !isOfComparison(check))
       .filter(
@@ -89,7 +89,7 @@ export class BulletinPublisher {
       kept.delete(service);
       kept.set(service, text);
     }
-    // A timer stores its value at each run, and a database hardly ever. So services with data are forgotten last.
+    // A timer stores its value at each run, but a database hardly ever does. So values of databases are dropped last.
     const hasData = (service: string) =>
       Number(draft.inSync.some((set) => set.service === service));
     const expendable = [...kept.keys()].toSorted((a, b) => hasData(a) - hasData(b));

@@ -1,5 +1,5 @@
-// D15: removes a standby from the charter's unproven ones when it has reached a position that the primary has reported
-// since the end of maintenance. It then has every commit that it may have confirmed while koi did not look.
+// D15: marks a standby as proven again when it reaches a position that the primary reported after the maintenance. It
+// then has every commit that it may have confirmed while koi was not watching.
 import type { Instant } from '@koi/lib/base/time';
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { ServiceReport } from '@koi/lib/protocol/report';
@@ -31,7 +31,7 @@ export class CatchUpWatch {
       timeline.propose({ inSync: next }, undefined, now);
   }
 
-  /** Returns the same object if nothing changes. */
+  /** Removes the unproven standbys that have caught up or left the set. Returns the same object if there are none. */
   #nextOf(set: InSyncSet, master: string): InSyncSet {
     const { service, unproven, members, next, commits } = set;
     if (unproven === undefined) return set;
@@ -58,8 +58,8 @@ export class CatchUpWatch {
   }
 
   /**
-   * Returns the end of a service's log, if it follows the present master or is it. A runner withdraws the durable
-   * position at the end of maintenance, so its epoch also shows that the report is from a later status.
+   * Returns a service's position, provided that it is the current master or follows it. Runners withdraw the durable
+   * position when maintenance ends, so a matching `durableEpoch` also proves that a status has run since then.
    */
   #positionIn(service: ServiceReport | undefined): string | undefined {
     const { epoch } = this.#dependencies.replication.draft;

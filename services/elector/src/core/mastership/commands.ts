@@ -38,8 +38,8 @@ function judge(
   return judgeCommand(command, mastership.selection.ruleInput(now));
 }
 
-/** D15: proposes that the standbys of all groups are unproven. Call this just before maintenance is proposed. */
-function listUnproven({ all }: LeaderState, now: Instant): void {
+/** D15: proposes to mark the standbys of all groups as unproven. Call this just before maintenance is proposed. */
+function markStandbysUnproven({ all }: LeaderState, now: Instant): void {
   for (const { selection, timeline } of all) {
     const input = selection.ruleInput(now);
     const inSync = setsInMaintenance(input);
@@ -141,7 +141,8 @@ export class PendingOrders {
       return;
     }
     this.#uncommitted.add(id);
-    if (command.kind === 'maintenance' && command.on && !held) listUnproven(leaderState, now);
+    if (command.kind === 'maintenance' && command.on && !held)
+      markStandbysUnproven(leaderState, now);
     // Versions are committed in order, so the last commit includes all others.
     accepted.forEach(({ mastership, verdict }, index) => {
       const onCommit = index === accepted.length - 1 ? answer : () => {};

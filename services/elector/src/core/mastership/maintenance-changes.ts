@@ -33,8 +33,8 @@ export function noteAcknowledgement(
 }
 
 /**
- * Records the boot that the holder reports, if the charter has another one or none. A master may hold its epoch for
- * years, through upgrades of koi and while network cards are added.
+ * Records the master's boot if it differs from the one in the charter. That can happen within one epoch, which may last
+ * for years: koi may be upgraded, or a network card added.
  */
 export function noteMasterBoot(
   { replication: { draft }, timeline }: MastershipDependencies,

@@ -176,8 +176,8 @@ export class MasterSelection {
   }
 
   /**
-   * L3: gives a new epoch to a master that could not step down, and may stay. False: none needs one. The bound of its
-   * lease stays as it is, since it has released nothing.
+   * L3: gives a new epoch to a master that could not step down, and is allowed to stay. Returns whether it did. The
+   * leader's wait for that master's lease stays the same, because nothing was released.
    */
   #renewEpoch(now: Instant): boolean {
     const input = this.ruleInput(now);

@@ -12,7 +12,7 @@ import { heardRunners } from './heard-runners.ts';
 import { type Finding, unplanned } from './main-reason.ts';
 import type { ViewSource } from './view-source.ts';
 
-/** After an elector's return, the others get this long to connect to it and to say so. */
+/** When an elector returns, the other daemons get this long to reconnect to it, and to report that they have. */
 const SETTLING_MIN: Duration = 5_000;
 const SETTLING_HEARTBEATS = 3 * FEWER_HEARTBEATS;
 
@@ -53,7 +53,9 @@ export function linkWarnings(
     .filter((text) => !blocked.some((reason) => reason.endsWith(text)));
 }
 
-/** The faults that heard daemons report, without those that a host's absence or its recent return explains. */
+/**
+ * Returns the faults that responding daemons report, except those caused by a host that is down or has just returned.
+ */
 function badLinks(source: ViewSource): readonly BadLink[] {
   const { options, peers, now } = source;
   const settling = Math.max(SETTLING_MIN, SETTLING_HEARTBEATS * options.times.heartbeat);
@@ -75,7 +77,7 @@ function badLinks(source: ViewSource): readonly BadLink[] {
     ...heardRunners(source).flatMap(({ name, report }) => from(name, 'runner', report.linkFaults)),
   ].filter(({ host, elector, kind }) => {
     if (!options.electors.some(({ name }) => name === elector)) return false;
-    // Large packets that are dropped also break streams, so these two kinds may be why an elector is not heard.
+    // Dropping large packets also breaks streams, so `small-only` and `stalled` count even if the elector is silent.
     if (kind === 'small-only') return true;
     if (isJustBack(host) || isJustBack(elector)) return false;
     return kind === 'stalled' || !isAbsent(elector);
@@ -83,10 +85,10 @@ function badLinks(source: ViewSource): readonly BadLink[] {
 }
 
 /**
- * Whether a fault spoils the stream from a daemon to an elector. If large packets are lost, that holds for all daemons
- * of both hosts.
+ * Whether a fault affects the stream from a daemon to an elector. A link that drops large packets affects all daemons
+ * on both hosts.
  */
-function spoils(link: BadLink, daemon: BadLink['daemon'], host: string, elector: string): boolean {
+function affects(link: BadLink, daemon: BadLink['daemon'], host: string, elector: string): boolean {
   const isSameWay = link.host === host && link.elector === elector;
   if (link.kind !== 'small-only') return isSameWay && link.daemon === daemon;
   return isSameWay || (link.host === elector && link.elector === host);
@@ -99,17 +101,17 @@ function neededAmong(
   source: ViewSource & { readonly charter: Charter },
 ): readonly BadLink[] {
   const needed = majority(source.options);
-  // Too few electors are a reason of their own.
+  // A missing majority is reported elsewhere.
   if (left.length < needed) return [];
   const calls = (from: string, to: string, faults = links) =>
-    !faults.some((link) => spoils(link, 'elector', from, to));
+    !faults.some((link) => affects(link, 'elector', from, to));
   // P4, P7: a leader needs its own streams to a majority. The present one stays if it has them.
   const canLead = (name: string, faults = links) =>
     left.filter((other) => calls(name, other, faults)).length >= needed;
   const among = links.filter(({ host, elector }) => left.includes(host) && left.includes(elector));
   if (!left.some((name) => canLead(name))) return among;
-  // An election begins with small messages. If its winner then loses the large ones, another elector can lead only
-  // after that one's lease, which about doubles the time of the takeover.
+  // An election begins with small messages. If the winner's large messages are then dropped, the next leader has to
+  // wait for the winner's lease, which roughly doubles the time of the takeover.
   const cuts = links.filter(({ kind }) => kind !== 'small-only');
   const candidates = left.filter((name) => canLead(name, cuts));
   const leader = candidates.find((name) => name === source.leader) ?? candidates[0] ?? '';
@@ -117,7 +119,7 @@ function neededAmong(
     return among.filter(({ host, elector }) => [host, elector].includes(leader));
 
   const between = (runner: string, elector: string) =>
-    links.filter((link) => spoils(link, 'runner', runner, elector));
+    links.filter((link) => affects(link, 'runner', runner, elector));
   // M9: another elector relays the reports of a runner that has no stream to the leader. That does not help while a
   // stream passes small messages, since the runner hears the leader until the large one is due.
   const isRelayed = (runner: string) =>
@@ -129,7 +131,7 @@ function neededAmong(
   return neededRunners(isLost, source).flatMap((runner) => between(runner, leader));
 }
 
-/** Returns those of the runners without a way to the next leader that the failover cannot do without. */
+/** Returns the runners that the failover needs, but that could not reach the next leader. */
 function neededRunners(
   isLost: (runner: string) => boolean,
   source: ViewSource & { readonly charter: Charter },
@@ -145,13 +147,13 @@ function neededRunners(
     return members.length - lost.length < sealsNeeded(set) ? lost : [];
   });
   const electable = standbys.filter((name) => rejectionOf(name, source) === undefined);
-  // A runner that still sends its small reports is chosen, and then does not get its orders.
+  // A runner whose small reports still arrive would be chosen, but would never receive its assignment.
   const successor = likelySuccessor(source);
   const chosen = electable.every(isLost) ? electable : electable.filter((one) => one === successor);
   return [...unsealed, ...chosen.filter(isLost)];
 }
 
-/** Keeps one fault for each sentence. Both ends of a link, and both daemons of a host, may report the same. */
+/** Removes faults with the same description. Both ends of a link, and both daemons of a host, may report one fault. */
 function distinct(links: readonly BadLink[]): readonly BadLink[] {
   const bySentence = new Map(links.map((link) => [describe(link), link]));
   return [...bySentence].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, link]) => link);

@@ -125,7 +125,7 @@ function masterFindings(charter: Charter, source: ViewSource): readonly Finding[
   return found;
 }
 
-/** M8: returns the finding about a master that has not acknowledged the end of maintenance, with the way out. */
+/** M8: returns the finding for a master that has not acknowledged the end of maintenance, with its remedy. */
 function unacknowledgedFinding(
   master: string,
   charter: Charter,
@@ -191,8 +191,8 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
     return doubt === undefined ? [] : [doubt];
   });
   if (reasons.some((found) => found.length === 0)) return [];
-  // koi would promote a host that is only in doubt, so that one comes first, and decides the impact. Then come faults,
-  // planned work, and the hosts that are not meant to take over.
+  // koi would promote a host that is merely doubtful, so such a host comes first and determines the impact. It is
+  // followed by faults, by planned work, and by the hosts that are not meant to take over.
   const rank = ({ impact, short }: Finding) =>
     impact === 'risky-failover' ? 0 : 1 + Number(short.planned) + 2 * Number(short === NO_STANDBY);
   const sorted = reasons.flat().toSorted((one, other) => rank(one) - rank(other));
@@ -241,7 +241,9 @@ function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly 
   });
 }
 
-/** A service that has never worked on a standby has no data that a takeover could need. */
+/**
+ * Whether a check counts against a standby. A service that has never worked there has no data that a takeover needs.
+ */
 function isPastProbation({ name }: FailedCheck): boolean {
   return name !== PROBATION_CHECK;
 }

@@ -21,7 +21,9 @@ import type { ViewSource } from './view-source.ts';
  */
 const CLOCK_ERROR_MAX: Duration = 60_000;
 
-/** A timer that does not run, or could run twice, turns no client away, so nothing else would show it. */
+/**
+ * These checks are shown with the verdict, because clients do not notice a timer that is stopped or could run twice.
+ */
 const TIMER_CHECKS = ['timer-runs', 'timer-under-control'];
 
 function isShownWithVerdict(check: Check): boolean {
@@ -149,7 +151,7 @@ export function asideWarnings(host: string, report: Report): readonly string[] {
   return checkWarnings(host, report, ({ name }) => name === ASIDE_CHECK);
 }
 
-/** Returns the warnings of the chosen checks of a host, each with its service. */
+/** Returns a warning for each of a host's checks that `isChosen` selects, naming its service. */
 function checkWarnings(host: string, { services }: Report, isChosen: (check: Check) => boolean) {
   return services.flatMap(({ name: service, checks = [] }) =>
     checks

@@ -5,14 +5,14 @@ import { failedChecks } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { type Charter, commandFor } from '../facts/charter.ts';
 
-/** Returns the sentences about each service that a host could not stop. */
+/** Describes each service that a host could not stop. */
 export function leftoversOn(host: string, report: Report | undefined): readonly string[] {
   return failedChecks(report ?? { services: [] })
     .filter(({ name }) => name === DOWN_CHECK)
     .map(({ service, text }) => describeLeftover(service, host, text));
 }
 
-/** Returns these sentences for all hosts that are heard. Those of a master that waits also name the ways out. */
+/** Describes such services on all responding hosts. For a waiting master, it adds how to end the wait. */
 export function leftoverReasons({ charter, roster, now }: RuleInput): readonly string[] {
   return charter.runners.flatMap((host) => {
     const entry = roster.get(host);

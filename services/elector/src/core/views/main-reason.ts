@@ -12,7 +12,7 @@ import type { RuleInput } from '../choice/rule-input.ts';
 import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import type { MainReason } from '../facts/view.ts';
 
-/** A reason against READY with all its details, in short, and what it means for the users. */
+/** A reason against READY: its full text, its short form, and what it means for the users. */
 export interface Finding {
   readonly text: string;
   readonly short: MainReason;

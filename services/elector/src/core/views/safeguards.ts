@@ -37,7 +37,7 @@ export function watchdogWarnings(source: ViewSource): readonly string[] {
   );
 }
 
-/** Returns the sentence about a host's watchdog, if it has failed. */
+/** Describes the failure of a host's watchdog, or returns undefined if it has not failed. */
 export function describeFailedWatchdog(host: string, watchdog: Report['watchdog']) {
   if (watchdog?.state !== 'failed') return undefined;
   return `the watchdog of ${host} has failed: ${watchdog.problem}`;

@@ -1,5 +1,5 @@
-// Says why a master has not promoted all of its services: it may be on its way up, or on its way down. Either way its
-// clients fare as without a master.
+// Says why a master has not promoted all of its services: it may be taking the role, or giving it up. For its clients,
+// both are the same as having no master.
 import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { awaitedServices, isEstablished, type ServiceReport } from '@koi/lib/protocol/report';
 import { awaitedAnswer } from '../choice/failed-checks.ts';

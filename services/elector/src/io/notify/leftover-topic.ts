@@ -1,4 +1,4 @@
-// L2: says whether a service may still be active on a host that could not stop it, as a topic that people hear of.
+// L2: the notification topic for services that may still be active on a host that could not stop them.
 import type { ClusterView } from '../../core/facts/view.ts';
 import { leftoversOn } from '../../core/views/leftovers.ts';
 import type { TopicState } from './topic-states.ts';

@@ -1,4 +1,4 @@
-// W1: says whether the watchdog of a host has failed, as a topic that people hear of.
+// W1: the notification topic for failed watchdogs.
 import type { ClusterView } from '../../core/facts/view.ts';
 import { describeFailedWatchdog } from '../../core/views/safeguards.ts';
 import type { TopicState } from './topic-states.ts';
@@ -8,7 +8,7 @@ export function watchdogStateOf({ runners }: ClusterView): TopicState {
     state === 'disconnected' ? [] : (describeFailedWatchdog(name, report?.watchdog) ?? []),
   );
   if (failures.length > 0) return { state: 'bad', text: failures.join('; ') };
-  // A silent host has not repaired its watchdog, unless its last report says so.
+  // If a silent host last reported a failed watchdog, or nothing at all, its state is unknown.
   if (runners.some(({ report }) => report === undefined || report.watchdog?.state === 'failed'))
     return { state: 'unknown', text: '' };
   return { state: 'good', text: 'no host reports a failed watchdog any more' };

@@ -10,7 +10,7 @@ import { type CallContext, requireName } from '@koi/lib/server/caller';
 /** A master confirms its manifests every ten seconds. */
 const CONFIRMED_FOR: Duration = 30_000;
 
-/** The limits of all manifests together. The one that was confirmed longest ago makes room. */
+/** The limits for all manifests together. Beyond them, the least recently confirmed one is dropped. */
 const KEPT_MAX = 1_024;
 const KEPT_BYTES_MAX = 16 * 1_024 ** 2;
 

@@ -120,7 +120,7 @@ const httpReach = enumCodec<HttpReach, WireHttpReach>(WireHttpReach);
 const eventNumbers = w.listOf(w.count, DELIVERIES_MAX);
 
 const condition = w.message('condition', {
-  // A value of a later release must not cost the heartbeat.
+  // An unknown value from a later release must not invalidate the whole heartbeat.
   http: { ...httpReach, fromWire: (wire: WireHttpReach) => httpReach.find(wire) ?? 'unset' },
   httpProblem: w.text,
   diskProblem: w.text,

@@ -132,7 +132,7 @@ export interface ServiceRecord {
   readonly isOnlyAssumed?: boolean;
   /** Absent: no stop has failed, or a later script has succeeded. */
   readonly leftover?: Leftover | undefined;
-  /** L3: the failure of its planned demotion, while that has no consequences yet. */
+  /** L3: the failure of its planned demotion, for as long as that failure is deferred. */
   readonly heldDemotion?: Omit<FailureReport, 'at'> | undefined;
   /** Set while the state of the service is unknown. */
   readonly doubt?: InDoubtStep | undefined;

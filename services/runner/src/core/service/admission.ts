@@ -16,7 +16,10 @@ export class Admission {
   /** Undefined: the leader gives services no home, or none was heard. */
   #homes: HomeOrders | undefined;
   #usedElsewhere: readonly string[] = [];
-  /** M17: the contested services of the first reading. The winner among them is not new on this host. */
+  /**
+   * M17: the services that were contested when the directory was first read. The winner does not count as a new
+   * service.
+   */
   #contestedAtStart: readonly ServiceDefinition[] = [];
 
   constructor(list: ServiceList, say: Say) {
@@ -24,7 +27,7 @@ export class Admission {
     this.#say = say;
   }
 
-  /** Whether this host should not be master for lack of the services that wait, or are contested. */
+  /** Whether this host should not be master, because services that it needs are waiting or contested. */
   get holdsAll(): boolean {
     const present = this.#list.all.filter(({ removed }) => !removed);
     if (this.waiting.length > 0 && present.length === 0) return true;
@@ -40,13 +43,13 @@ export class Admission {
   /** Returns those services of the directory that need not wait. */
   admit(definitions: readonly ServiceDefinition[]): readonly ServiceDefinition[] {
     this.#noteContests(definitions);
-    // A report would give such a service a home, which would then look like evidence.
+    // Reporting a pending service would give it a home, which would then be mistaken for evidence in its favour.
     const shown = definitions.filter(({ contest }) => contest !== 'pending');
     this.#hold(shown.map(({ name }) => name));
     return shown.filter(({ name }) => !this.waiting.includes(name));
   }
 
-  /** M17: lets each service join anew whose contest begins or ends. */
+  /** M17: withdraws each service whose contest begins or ends, so that it is added again in its new state. */
   #noteContests(definitions: readonly ServiceDefinition[]): void {
     for (const { name, definition } of this.#list.all) {
       const next = definitions.find((one) => one.name === name);

@@ -19,7 +19,7 @@ const RETRY_MIN: Duration = 100;
 const RETRY_STEP: Duration = 20;
 const RETRY_MAX: Duration = 1_000;
 
-/** A host remembers a master's check that has failed for this long, even if the application may only be starting. */
+/** A failure of `status.master` is remembered once it has lasted this long, even if the application may be starting. */
 const REMEMBERED_AFTER: Duration = 2_000;
 
 type Supervised = Pick<Supervision, 'services' | 'containment'>;
@@ -117,7 +117,7 @@ export class ApplicationChecks {
     // Usually the next status script starts the check. This time is for one that rests or hangs.
     check.dueAt = now + (statusRule.every ?? this.#options.statusInterval) + RETRY_MAX;
     check.isTemporary = isTemporary;
-    // An application that updates itself answers so, and ending it would leave the update half done.
+    // An application gives this answer while it updates itself, and stopping it would leave the update half done.
     if (isTemporary && check.role === 'master') allowStart(service, now);
     if (check.role === 'standby') this.#show(service, problem, now);
     else if (problem === '') return this.#onPassed(service, since, now);
@@ -177,7 +177,9 @@ export class ApplicationChecks {
     if (check.problem && now - check.failingSince >= REMEMBERED_AFTER) check.rememberFailure(now);
   }
 
-  /** The failures that outlast a boot. Without surveys koi would notice no repair, so a boot counts as one. */
+  /**
+   * The failures to remember across a reboot. Without `same`, koi could not notice a repair, so a reboot counts as one.
+   */
   get lastingFailures(): readonly PastFailure[] {
     const { services } = this.#supervision;
     // The files of units are always surveyed, but most repairs change something else.
@@ -206,7 +208,7 @@ export class ApplicationChecks {
     });
   }
 
-  /** Takes over the failures from before the host's boot. */
+  /** Restores the failures that were recorded before the host's boot. */
   recall(failures: readonly PastFailure[], now: Instant): void {
     for (const { service, problem, isOutage, installation } of failures) {
       const found = this.#supervision.services.find(({ name }) => name === service);
@@ -220,7 +222,7 @@ export class ApplicationChecks {
     }
   }
 
-  /** K2, F4: takes a change of this host's packages or paths for the repair of a remembered failure. */
+  /** K2, F4: treats a change in this host's packages or paths as the repair of a remembered failure. */
   onSurveyed(begunAt: Instant, digest: string): void {
     const hasChanged = (failure: Pick<Service['restarts'], 'failedAt' | 'installation'>) => {
       // The change that has caused the failure may show only in the first survey after it.
@@ -298,7 +300,7 @@ export class ApplicationChecks {
   }
 }
 
-/** F4: whether a service has a failure that only running as master would end. */
+/** F4: whether a service has failed as master, so that only running as master again would clear the failure. */
 function hasLastingOutage({ restarts, isOptional }: Service): boolean {
   return isOptional && restarts.hasFailedAsMaster && restarts.failure !== '';
 }

@@ -14,10 +14,10 @@ export class CheckState {
   problem: string | undefined;
   /** Why `status.master` has failed here, unless it has passed since, or the host counts as repaired. Empty: none. */
   pastFailure = '';
-  /** When it last failed so, and the digest of the host's packages and paths by the first survey after that. */
+  /** The time of that failure, and the digest of the host's packages and paths in the first survey after it. */
   failedAt: Instant = LONG_AGO;
   installation: string | undefined;
-  /** When the first of the failures in a row began that nothing else explains. */
+  /** Since when the check has been failing without any other explanation. */
   failingSince: Instant = NEVER;
   /** The number of failures in a row. */
   failures = 0;

@@ -11,7 +11,9 @@ import type { Service } from './service.ts';
 /** The pause before the next attempt. Only an attempt shows that the cause has passed. */
 const RETRY_AFTER: Duration = 6_000;
 
-/** If the role has come back after so many handovers in a row, the standbys of that time cannot use it. */
+/**
+ * If the role returns after this many handovers in a row, the standbys that took part are evidently unable to serve.
+ */
 const HANDOVERS_MAX = 2;
 
 interface Supervised {
@@ -108,7 +110,7 @@ export function withElectableRedis(
     if (replication?.position !== '0') return report;
     const isRedis =
       services.find((one) => one.name === name)?.definition.inSuspension === 'demoted';
-    // A volume of DRBD is demoted too, but its position 0 is final.
+    // A DRBD volume is also demoted, but for it the position 0 is final.
     const isLossy = inSync.find(({ service }) => service === name)?.commits !== 'available';
     return isRedis && isLossy
       ? { ...report, replication: { ...replication, position: '0.0' } }

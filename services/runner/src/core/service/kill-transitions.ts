@@ -4,8 +4,8 @@ import { beginSecondTry } from './leftover.ts';
 import { isEndedBy } from './only-processes.ts';
 import type { Service } from './service.ts';
 
-/** The outcome whose change of state applies. */
-const LIKE = {
+/** For each outcome, the basic one that changes the service's state in the same way. */
+const BASIC_OUTCOME = {
   demoted: 'demoted',
   suspended: 'demoted',
   stopped: 'stopped',
@@ -19,12 +19,12 @@ const LIKE = {
 export function applyDeadmanOutcome(service: Service, outcome: TakenDown): void {
   const failure = service.leftover?.failure ?? 'its stop script failed when koi-deadman ran it';
   service.leftover = outcome === 'stop-failed' ? { stage: 'held', failure } : undefined;
-  applyTakedown(service, LIKE[outcome]);
+  applyTakedown(service, BASIC_OUTCOME[outcome]);
   // The scripts of a service that has failed meanwhile end the suspension.
   if (outcome === 'suspended' && service.state === 'started') service.suspend();
 }
 
-function applyTakedown(service: Service, outcome: (typeof LIKE)[TakenDown]): void {
+function applyTakedown(service: Service, outcome: (typeof BASIC_OUTCOME)[TakenDown]): void {
   // The deadman has ended the running script, or has waited for it without reporting the result.
   const stopping = service.running?.action === 'stop' && outcome === 'demoted';
   service.running = undefined;

@@ -13,7 +13,7 @@ import type { Step, Transition } from './transition.ts';
 /** The time limit of the second try, for which a failover or a switchover waits. */
 export const SECOND_TRY_MAX: Duration = 10_000;
 
-/** In these states, a demote or stop script is a cleanup: it changes no state, and its failure is no new one. */
+/** In these states, a demote or stop script is a cleanup: it changes no state, and does not count as a new failure. */
 const CLEANUP_STATES: ReadonlySet<ServiceState> = new Set(['failed', 'stopped', 'started']);
 
 function lacks({ definition }: Service, action: Action): boolean {
@@ -21,9 +21,9 @@ function lacks({ definition }: Service, action: Action): boolean {
 }
 
 /**
- * Whether only a script can show that a service is down. One without a demote script does the same on every host, and
- * one whose state is unknown counts as promoted anyway (M6). If one has never come up, a typo in its settings is what
- * lets its scripts fail, and that must not reset a host.
+ * Whether only a successful script can prove that a service is down. There are three exceptions. A service without a
+ * demote script behaves the same on every host. One whose state is unknown counts as promoted anyway (M6). And if one
+ * has never come up, its scripts probably fail because of a typo in its settings, which must not reset a host.
  */
 function needsProof(service: Service): boolean {
   const { promoted, inDoubt, isOnlyAssumed } = service;
@@ -36,8 +36,8 @@ export function isEmptyStop(service: Service, action: Action): boolean {
 }
 
 /**
- * Records that the script has failed that should have ended a service's promotion. `isLate`: it has only run out of
- * time, so an earlier error says more.
+ * Records the failure of the script that should have taken a promoted service down. `isLate`: the script only timed
+ * out, so an earlier error is more informative, and is kept.
  */
 export function markLeftover(service: Service, failure: string, isLate = false): void {
   const { leftover } = service;
@@ -51,15 +51,15 @@ export function markLeftover(service: Service, failure: string, isLate = false):
 }
 
 /**
- * Lets a service whose stop has just failed run it once more after its kill, since its own processes may have been the
- * obstacle. It stays promoted meanwhile. Returns false if it has had that try.
+ * Schedules a second stop after the kill, because the service's own processes may have made the first one fail. The
+ * service counts as promoted until then. Returns false if it has already had its second try.
  */
 export function beginSecondTry(service: Service): boolean {
   const { leftover, promoted, remaining } = service;
   if (leftover?.stage !== 'new' || !promoted) return false;
   service.state = 'failing';
   service.remaining = lacks(service, 'stop') ? [...remaining, 'demote'] : ['stop', ...remaining];
-  // One that was removed has no failure to recover from. If it has come back meanwhile, it starts again at once.
+  // A removed service has no failure to recover from. If it has been put back meanwhile, it starts again at once.
   if (service.failure === '' && !service.restarts.waits) service.restarts.dueAt = LONG_AGO;
   return true;
 }
@@ -69,7 +69,7 @@ export function isSecondTry({ running, leftover }: Service): boolean {
   return isTakedown(running?.action) && leftover?.stage === 'new';
 }
 
-/** Whether the result of a script shows that nothing is left over: the service is down, or is the master's again. */
+/** Whether a script's result proves that nothing is left over: the service is down, or was promoted again. */
 export function endsLeftover(service: Service, action: Action, outcome: Outcome): boolean {
   if (outcome !== 'succeeded') return false;
   return action === 'promote' || (isTakedown(action) && !lacks(service, action));
@@ -83,8 +83,8 @@ const FOUND_AGAIN: Transition = {
 };
 
 /**
- * Returns the special transition of a service whose stop has failed, or undefined if none applies. It is no news that
- * its status finds it promoted. A master promotes it again (L3), and a standby goes on with its cleanups (L2).
+ * Returns the transition for a status that finds a service promoted after its stop has failed, or otherwise undefined.
+ * That result is expected: a master promotes the service again (L3), and a standby continues its cleanups (L2).
  */
 export function transitionOfLeftover(service: Service, outcome: Outcome): Transition | undefined {
   const { leftover, wanted, promoted } = service;
@@ -92,7 +92,10 @@ export function transitionOfLeftover(service: Service, outcome: Outcome): Transi
   return isKnown && outcome === 'found-promoted' ? FOUND_AGAIN : undefined;
 }
 
-/** Returns the text of the check of a service that may still be active. Nobody can repair a removed one's scripts. */
+/**
+ * Returns the text for the check `is-down`. A removed service gets its own remedy, since its scripts cannot be
+ * repaired.
+ */
 export function describeFailedStop(failure: string, isRemoved: boolean): string {
   const remedy = 'The service has been removed: if nothing is left of it, run `koi-admin recover`';
   return isRemoved ? `${failure.replace(/\.$/, '')}. ${remedy}` : failure;

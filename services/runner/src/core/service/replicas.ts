@@ -87,8 +87,8 @@ export class Replicas {
   }
 
   /**
-   * D16: records that the writes of a promoted service wait, and returns true if that is news. The standbys of its
-   * earlier statuses are forgotten, since the leader would propose them again as soon as the stall is over.
+   * D16: records that a promoted service's writes have stalled, and returns whether that is new. It forgets the
+   * standbys from earlier statuses, because otherwise the leader would propose them again as soon as the stall is over.
    */
   stall(service: string): boolean {
     this.#reports.set(service, { ...(this.#reports.get(service) ?? NOTHING), ...NO_STANDBYS });

@@ -4,11 +4,11 @@
 import type { Bulletin } from '@koi/lib/protocol/bulletin';
 import { type Clash, clashOf, isShareable, type Resource } from '@koi/lib/services/resource-clash';
 
-/** A service that a group of this host supervises, by its record. */
+/** A service that one of this host's groups supervises, according to the runner's record. */
 export interface Holder {
   readonly name: string;
   readonly path: string;
-  /** Those of the settings that its scripts get. */
+  /** The resources named by the settings with which its scripts currently run. */
   readonly resources: readonly Resource[];
   readonly isInUse: boolean;
   readonly isOnProbation: boolean;
@@ -19,11 +19,11 @@ export interface Claimant {
   readonly name: string;
   readonly path: string;
   readonly resources: readonly Resource[];
-  /** Undefined: its group does not supervise it. */
+  /** Its entry in the record. Undefined if its group does not supervise it. */
   readonly holder: Holder | undefined;
   /** M6: whether it has processes from before the loss of the record. */
   readonly hasProcesses: boolean;
-  /** That of its group. Undefined: no leader was heard yet. */
+  /** The bulletin of its group. Undefined until a leader is heard. */
   readonly bulletin: Bulletin | undefined;
 }
 
@@ -70,7 +70,7 @@ type Outcome = 'wins' | 'loses' | 'shared' | 'contested' | 'pending';
 function outcomeOf(one: Claimant, rival: Claimant, clash: Clash): Outcome {
   const [own, other] = [standingOf(one, clash[1]), standingOf(rival, clash[0])];
   if (own !== other) return own > other ? 'wins' : 'loses';
-  // The stop of either would end what the other one runs.
+  // Both are running, and stopping either would also stop the other one's resource.
   if (own === STANDING.holds) return 'shared';
   if (one.bulletin === undefined || rival.bulletin === undefined) return 'pending';
   const [known, rivals] = [
@@ -83,7 +83,7 @@ function outcomeOf(one: Claimant, rival: Claimant, clash: Clash): Outcome {
   return isSafe && isShareable(clash) ? 'shared' : 'contested';
 }
 
-/** A service that runs is not taken down for a change of its settings. Each has its name as a resource. */
+/** Whether a service is running with earlier settings, which it can keep. Its name alone counts as one resource. */
 function hasPreviousSettings({ holder }: Claimant): boolean {
   return holder?.isInUse === true && holder.resources.length > 1;
 }
@@ -103,7 +103,7 @@ export function ruleOnClashes(
       return clash ? { one, rival, clash, outcome: outcomeOf(one, rival, clash) } : [];
     }),
   );
-  // A service that has lost to another one takes nothing from a third.
+  // A service that has lost one clash cannot win another.
   for (const _ of claimants) {
     const losses = disputes.filter(({ outcome }) => outcome === 'loses');
     const final = losses.filter(({ rival }) => !losses.some(({ one }) => one === rival));

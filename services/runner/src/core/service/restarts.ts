@@ -26,7 +26,7 @@ export class Restarts {
   failedAt: Instant | undefined;
   /** Whether it has failed as master. Then running as a standby proves nothing. */
   hasFailedAsMaster = false;
-  /** The digest of the host's packages and paths by the first survey after the failure. */
+  /** The digest of the host's packages and paths in the first survey after the failure. */
   installation: string | undefined;
   /** How long it has to run until its failure is over. 0: it only has to come up. */
   proofTime: Duration = 0;

@@ -57,7 +57,8 @@ export class ServiceList {
       const service = this.find(definition.name);
       if (service === undefined) {
         const added = new Service(definition);
-        // M17: the leader says only of a service on probation whether it works on the master.
+        // M17: a contested service goes on probation, because only then does the leader say whether it works on the
+        // master.
         const isNew = !this.#trusted.has(added.name) || definition.contest !== undefined;
         if (isNew) added.probation = new Probation();
         joined.push(added);

@@ -441,7 +441,7 @@ export class Service {
     if (this.state !== 'failed') return;
     this.failure = '';
     this.status.due = true;
-    // L1: what its stop has left may still run, and must not be started again.
+    // L1: parts of it may still be running after the failed stop, so its status must run before it starts.
     if (this.leftover !== undefined) this.requireProof();
     // A service that could not be killed counts as promoted, so that it is demoted first.
     this.state = this.promoted ? 'promoted' : 'stopped';

@@ -1,6 +1,6 @@
-// M4, W1: predicts from the measured times of scripts whether a lost lease would end in a reset. The demote scripts
-// run by priority until the kill. After the kill, a service that is more than its processes needs its stop script to
-// end before demoteGrace does.
+// M4, W1: predicts from the measured times of scripts whether a lost lease would reset this host. The demote scripts
+// run in the order of their priorities until the kill. A service that consists of more than processes then needs its
+// stop script to finish before demoteGrace ends.
 import type { Duration } from '@koi/lib/base/time';
 import { KILL_SHARE, ORDER_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { SlowTakedown } from '@koi/lib/protocol/report';
@@ -11,7 +11,7 @@ import { hasOnlyProcesses } from './only-processes.ts';
 import type { Service } from './service.ts';
 import { hasUserScripts } from './user-services.ts';
 
-/** A recommended demoteGrace has this reserve, and is a multiple of this time. */
+/** A recommended demoteGrace is the needed time multiplied by `RESERVE`, and rounded up to `GRACE_STEP`. */
 const RESERVE = 1.2;
 const GRACE_STEP: Duration = 500;
 
@@ -32,7 +32,7 @@ export function noteTakedown(
   if (!hasUserScripts(service) || end.kind === 'unknown') return;
   const hasSucceeded = end.kind === 'exited' && end.code === 0;
   const known = service.takedownTimes ?? {};
-  // A script that has failed or was killed would have needed at least this long. That says nothing good of a stop.
+  // A script that failed or was killed gives only a lower bound. It counts only if it makes the demote look slower.
   if (!hasSucceeded && (action === 'stop' || took <= (known.demote ?? 0))) return;
   service.takedownTimes = { ...known, [action]: Math.round(took) };
 }

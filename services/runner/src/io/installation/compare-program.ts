@@ -8,7 +8,7 @@ import { SCRIPT_PATH } from '@koi/lib/config/script-check';
 import { asOrdinaryProcess } from '@koi/lib/daemon/scheduling';
 import type { SurveyOrder, SurveyResult } from './survey-order.ts';
 
-/** The first round reads all files. */
+/** The timeout of one round. It is long, because the first round reads every file. */
 const ROUND_MAX: Duration = 600_000;
 
 const OUTPUT_MAX = 256 * 1_024 ** 2;
@@ -18,7 +18,7 @@ function findProgram(): string {
   return existsSync(bundle) ? bundle : join(import.meta.dirname, '../../compare-main.ts');
 }
 
-/** Returns the results in the order of the orders. If the program fails, each result says so. */
+/** Runs koi-compare, and returns one result for each order. If the program fails, every result is that failure. */
 export function runSurveys(
   orders: readonly SurveyOrder[],
   signal: AbortSignal,

@@ -1,5 +1,6 @@
-// Turns the differences between two manifests into the checks `same-packages` and `same-files`. What a standby lacks
-// predicts a failed takeover, and fails. Anything else is normal during an upgrade, and only warns.
+// Turns the differences between two manifests into the checks `same-packages` and `same-files`. If a standby lacks
+// something, a takeover would probably fail, so the check fails. Any other difference is normal during an upgrade, and
+// only causes a warning.
 import { entryForPackage } from '@koi/lib/config/intended-differences';
 import {
   danglingLinks,
@@ -19,7 +20,7 @@ import { type Check, SAME_CHECKS } from '@koi/lib/protocol/service-health';
 
 const NAMES_SHOWN = 3;
 
-/** The master of a comparison. */
+/** The master with which a standby is compared. */
 export interface Model {
   readonly host: string;
   readonly manifest: Manifest;
@@ -43,7 +44,7 @@ function about(names: readonly string[], isFailure: boolean, say: (list: string)
   return names.length === 0 ? [] : [{ isFailure, text: say(listOf(names)) }];
 }
 
-/** Joins findings to a check, the failures first. */
+/** Combines findings into one check, the failures first. */
 function checkOf(name: string, findings: readonly Finding[], remedy: string): Check {
   if (findings.length === 0) return { name, result: 'passed', text: '' };
   const sorted = findings.toSorted((a, b) => Number(b.isFailure) - Number(a.isFailure));
@@ -81,7 +82,7 @@ function unfinishedFindings({ packages }: Manifest): readonly Finding[] {
 }
 
 function packageCheck(own: Manifest, { host, manifest }: Model): Check {
-  // The version of an unfinished package is the lesser problem.
+  // A package whose installation is unfinished is reported for that, and not for its version.
   const all = packageDifferences(own, manifest).filter(
     (one) => (one.own?.state ?? 'installed') === 'installed',
   );
@@ -113,7 +114,7 @@ function packageCheck(own: Manifest, { host, manifest }: Model): Check {
   return checkOf(SAME_CHECKS.packages, [...unfinishedFindings(own), ...findings], remedy ?? '');
 }
 
-/** Whether the application would miss this on a standby. A file may come and go with a version of the application. */
+/** Whether a standby lacks a file that the application needs. A file that belongs to another version does not count. */
 function isMissed({ kind, entry, isOfOtherVersion }: FileDifference): boolean {
   return kind === 'lacking' && entry.kind !== 'directory' && !isOfOtherVersion;
 }

@@ -21,10 +21,10 @@ interface WatchedService {
   survey?: Survey | undefined;
   packaged?: SurveyOrder['packaged'];
   inherited?: SurveyOrder['inherited'];
-  /** The last manifest of a master, and the one to which the findings belong. */
+  /** The latest manifest from a master, and the manifest on which the current findings are based. */
   master?: MasterManifest | undefined;
   comparedWith?: MasterManifest | undefined;
-  /** On a master: the previous one, from which it differed when it took over, and its own digest at that time. */
+  /** Set on a master that differed from its predecessor when it took over. `digest` is its own digest at that time. */
   unlike?: (Predecessor & { readonly digest: string | undefined }) | undefined;
   /** What the core was last told. */
   told?: ComparisonChecks | undefined;
@@ -127,7 +127,7 @@ export class InstallationWatch {
       neighbours,
       earlier: one.survey,
       packaged: one.packaged,
-      // What a host lacked as a standby must not drop out of its survey when it takes over.
+      // After a takeover, the survey must still cover the unit files that this host lacked as a standby.
       inherited: predecessorOf(one) && one.inherited,
       master: one.master,
       hasChecks: one.master === one.comparedWith,
@@ -208,8 +208,8 @@ function predecessorOf({ unlike, survey }: WatchedService): Predecessor | undefi
 }
 
 /**
- * A master is compared with nobody, and awaits a new comparison when it is a standby again. It notes whether it has
- * taken over with other files, since nobody should then copy them without a thought.
+ * Discards the comparison of a host that has become master. If the host differed from its predecessor, that is
+ * remembered, so that people are warned before they copy its files to other hosts.
  */
 function forgetMaster(service: WatchedService): void {
   const { findings, comparedWith, survey } = service;

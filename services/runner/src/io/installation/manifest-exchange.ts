@@ -37,7 +37,9 @@ export class ManifestExchange {
     await Promise.all(offers);
   }
 
-  /** Returns a master's present manifest, or undefined if no elector has it. `known`: those that need no transfer. */
+  /**
+   * Returns a master's current manifest, or undefined if no elector has it. One in `known` is not transferred again.
+   */
   async fetch(
     host: string,
     service: string,

@@ -172,7 +172,7 @@ export class DeadmanLink {
   }
 }
 
-/** L1: returns the reasons for which a kill is proof enough that a service is down. */
+/** L1: returns the flags that say whether a kill is enough to prove that a service is down. */
 function proofOf({ hasOnlyProcesses = false, isOnlyAssumed = false }: ServiceRecord) {
   return { hasOnlyProcesses, isOnlyAssumed };
 }

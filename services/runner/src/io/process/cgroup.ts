@@ -25,9 +25,9 @@ export function removeCgroup(cgroup: string): void {
 }
 
 /**
- * The cgroups of all services in one directory. Scripts enter a numbered child cgroup, and each kill starts a
- * new one. So remaining processes of a kill can be told from the stop script that already runs. Each koi-runner
- * starts a new one, too: a server from an earlier release is then without wrappers, and can be frozen (S1).
+ * The cgroups of all services in one directory. Scripts enter a numbered child cgroup, and each kill starts a new one.
+ * So remaining processes of a kill can be told from the stop script that already runs. Each koi-runner starts a new
+ * one, too: a server that shared its cgroup with wrappers then has it to itself, and can be frozen (S1).
  */
 export class CgroupTrees implements ProcessTrees {
   readonly #directory: string;

@@ -4,7 +4,7 @@
 // It is in Perl, since neither Node nor a shell has the system call.
 import type { Duration } from '@koi/lib/base/time';
 
-/** The number of prctl(2), by machine. On any other, the keeper kills only the command's process group. */
+/** The system call number of prctl(2) on each architecture. On others, only the command's process group is killed. */
 const PRCTL: Readonly<Partial<Record<NodeJS.Architecture, number>>> = { x64: 157, arm64: 167 };
 
 const KEEPER = String.raw`
@@ -59,8 +59,9 @@ exit($signal ? 128 + $signal : $code);
 `;
 
 /**
- * Returns the command line that runs a command under the keeper, which ends as the command does. It kills all processes
- * then, and also on SIGTERM, when this process dies, and a second after `timeout` in case this process hangs.
+ * Returns the command line that runs a command under the keeper, which exits with the command's status. The keeper
+ * kills all of the command's processes when the command ends, on SIGTERM, when this process dies, and, in case this
+ * process hangs, one second after `timeout`.
  */
 export function underKeeper(command: readonly string[], timeout: Duration): readonly string[] {
   const limit = Math.ceil(timeout / 1_000) + 1;

@@ -15,7 +15,7 @@ const OUTPUT_MAX = 16_384;
 /** The pause after each read, so that a flood leaves koi-runner its time. */
 const READ_PAUSE: Duration = 3;
 
-/** How long the rest of a failed command's output may take. A process that outlives SIGKILL keeps it open. */
+/** How long to wait for the rest of a failed command's output. A process that survives SIGKILL keeps the pipe open. */
 const OUTPUT_WAIT: Duration = 500;
 
 /** Runs its arguments as the user in `$1`. `runuser` would log a session each time. */

@@ -6,11 +6,14 @@ import type { FolderEntry } from '@koi/lib/services/service-place';
 import type { ScriptEvent } from '../../core/facts/input.ts';
 
 export class OutputSecrets {
-  /** Those of earlier settings stay, since a program may still print them. */
+  /** Credentials from earlier settings are kept, because a program may still print them. */
   readonly #credentials = new Set<string>();
   #hide = hiderOf([]);
 
-  /** Notes the credentials of these services. A check may go through another service, so all hide all of them. */
+  /**
+   * Adds these services' credentials. They are hidden in every service's output, since a check may pass through a
+   * proxy.
+   */
   place(entries: readonly Pick<FolderEntry, 'status'>[]): void {
     const known = this.#credentials.size;
     for (const { status } of entries)

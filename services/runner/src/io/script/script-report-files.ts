@@ -125,7 +125,9 @@ export class ScriptReportFiles {
     return Number(readText(join(this.directoryOf(service), 'until'))) || 0;
   }
 
-  /** Returns the valid value that no script's end has taken yet, if there is one. It stays for the next end. */
+  /**
+   * Returns the value that a service has written since its last script ended, if it is valid. The file is not removed.
+   */
   valueOf(service: string): string | undefined {
     const file = join(this.directoryOf(service), 'value');
     const value = namesIn(this.directoryOf(service)).includes('value') ? readText(file) : '';

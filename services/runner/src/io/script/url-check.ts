@@ -17,7 +17,7 @@ const REDIRECTS_MAX = 5;
 const BODY_BYTES_MAX = 256 * 1_024;
 const BODY_TIME_MAX: Duration = 500;
 
-/** The codes by which an application says that it will be back: Too Many Requests, and Service Unavailable. */
+/** The status codes for a temporary outage: Too Many Requests, and Service Unavailable. */
 const TEMPORARY_CODES = [429, 503];
 
 const PASSED: CheckResult = { problem: '' };
@@ -38,7 +38,7 @@ export function shownUrl(url: string, hide: Hide): string {
   return oneLine(`${protocol}//${host}${hide(pathname)}`.slice(0, 120));
 }
 
-/** Returns a check's result, whose problem has the words after its URL. Rejects only after `signal`. */
+/** Runs the check of a URL. The caller puts the URL in front of `problem`. Rejects only if `signal` is aborted. */
 export async function checkUrl(
   check: UrlCheck,
   signal: AbortSignal,
@@ -64,9 +64,9 @@ export async function checkUrl(
 }
 
 /**
- * Follows redirects on this host, and returns the last answer, or undefined if that does not count. Their target may
- * lie elsewhere, like a login service, or a load balancer with the certificate. So it need not listen here, and under
- * another name only an answer counts that says that the server is in trouble.
+ * Follows redirects on this host, and returns the last answer, or undefined if that answer does not count. A redirect
+ * may point to another machine, such as a login service or a load balancer that has the certificate. So its target need
+ * not listen here, and under a different host name only a server error or a temporary outage counts.
  */
 async function followRedirects(check: UrlCheck, first: URL, signal: AbortSignal) {
   const mayLeave = check.contains === undefined && check.code === undefined;
@@ -82,10 +82,10 @@ async function followRedirects(check: UrlCheck, first: URL, signal: AbortSignal)
       throw error;
     }
   }
-  return hasOtherName && mayLeave && !isTrouble(answer) ? undefined : answer;
+  return hasOtherName && mayLeave && !isServerTrouble(answer) ? undefined : answer;
 }
 
-function isTrouble({ code }: Answer): boolean {
+function isServerTrouble({ code }: Answer): boolean {
   return code >= 500 || TEMPORARY_CODES.includes(code);
 }
 
@@ -104,10 +104,10 @@ async function askAnywhere(check: UrlCheck, url: URL, signal: AbortSignal): Prom
     try {
       const answer = await ask(check, url, address, signal);
       const lacksText = answer.next === undefined && !answer.body.includes(check.contains ?? '');
-      const isRefused = (answer.code >= 400 || lacksText) && !isTrouble(answer);
+      const isRefused = (answer.code >= 400 || lacksText) && !isServerTrouble(answer);
       if (answer.code === check.code || (!isRefused && answer.next?.href !== url.href))
         return answer;
-      // Under the same name, a refusal is the site's own.
+      // If the host name is unchanged, the refusal comes from the site itself.
       if (isRefused && url.host === first.host) return answer;
       refusals.push(answer);
     } catch (error) {
