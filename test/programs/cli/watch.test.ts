@@ -153,7 +153,8 @@ test('without a terminal it prints a line for each change', async (t) => {
     (await run.result).out,
     `12:03:11 leader: b (term 3)
 12:03:11 master: a (epoch 2)
-12:03:11 automatic failover: BLOCKED: no standby would take over if the master failed; cause: no other runner is electable
+12:03:11 automatic failover: BLOCKED: no standby would take over if the master failed; \
+cause: no other runner is electable
 12:03:11 leader: nobody
 12:03:11 automatic failover: UNKNOWN: nobody leads
 12:03:11 leader: a (term 4)

@@ -183,7 +183,7 @@ function encodeTimes(part: object): object {
   );
 }
 
-/** A reviver for JSON.parse that restores infinite times. Up to version 0.3.0, some empty fields were stored as null. */
+/** A reviver for JSON.parse that restores infinite times. Up to 0.3.0, some empty fields were stored as null. */
 function decode(key: string, value: unknown): unknown {
   if (value === null) return undefined;
   if (typeof value !== 'string' || !TIMES.has(key)) return value;

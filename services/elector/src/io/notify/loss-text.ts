@@ -8,7 +8,7 @@ export function describeLoss(impact: Impact, { text, remedy }: MainReason): stri
   return `${startOf(impact)}Cause: ${text}${remedy === undefined ? '' : `. Remedy: ${remedy}`}`;
 }
 
-/** Returns the impact that the text of an event names. Undefined for other events, and for those stored before 0.3.0. */
+/** Returns the impact that an event's text names. Undefined for other events, and for those stored before 0.3.0. */
 export function impactIn(text: string): Impact | undefined {
   return IMPACTS.find((impact) => text.startsWith(startOf(impact)));
 }
