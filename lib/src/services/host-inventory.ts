@@ -60,7 +60,7 @@ export const Catalog = v.object({
   /** Absent: the host lacks the agent that was asked for. */
   agent: v.optional(AgentFacts),
   services: listOf(InstalledService),
-  /** Whether its release understands `failed.restarts` and `failed.failover`. Absent: no. */
+  /** Always true. Without it, koi-setup 0.3.0 would refuse `failed.restarts` and `failed.failover`. */
   knowsFailureKeys: v.optional(v.boolean()),
 });
 
@@ -208,7 +208,7 @@ export const Inventory = v.object({
   ports: listOf(v.number()),
   /** A digest for each password file that exists, by its path. */
   passwords: v.record(v.string(), v.string()),
-  /** What the host proposes for the key `same`. Absent: its release does not know that key. */
+  /** What the host proposes for the key `same`. */
   same: v.optional(v.object({ packages: Names, paths: Names })),
 });
 

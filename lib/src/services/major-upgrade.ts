@@ -112,7 +112,7 @@ export const UPGRADE_STEPS = [
 
 export type UpgradeStep = (typeof UPGRADE_STEPS)[number];
 
-/** The service that a request is about. Version 0.1.0 names none: it knows only one on a host. */
+/** The service that a request is about. Absent: the host's only one. */
 const service = v.optional(v.string());
 
 export const UpgradeRequest = v.variant('step', [
@@ -183,7 +183,7 @@ export function pulseFileOf({ cluster }: Watch, host: string): string {
 
 /**
  * The prefix for a step's command line that makes the next step wait for it: a step continues when its command is
- * killed. All commands of koi-setup use this lock, since the watchers of earlier releases know no other.
+ * killed. All commands of koi-setup share this lock, in spite of its name.
  */
 export const ONE_AT_A_TIME = ['flock', '--close', '/run/koi-upgrade.lock'];
 
@@ -214,14 +214,10 @@ export type UpgradeAnswer = v.InferOutput<typeof UpgradeAnswer>;
 
 /** The facts that a host reports about itself before a command decides anything. */
 export const UpgradeFacts = v.object({
-  /** The name of its first service with the agent `postgresql`. Version 0.1.0 upgrades only that one. */
+  /** The first of `services`. Without it, koi-setup 0.3.0 would start no watcher on a host that does not vote. */
   service: v.optional(v.string()),
-  /** For how many milliseconds that service's pooler holds clients; absent without a pooler. */
-  pauseLimit: v.optional(v.number()),
-  /** The same for all its services with that agent. Absent: the host has version 0.1.0. */
-  services: v.optional(
-    v.array(v.object({ service: v.string(), pauseLimit: v.optional(v.number()) })),
-  ),
+  /** Its services with the agent `postgresql`. `pauseLimit`: for how many milliseconds their poolers hold clients. */
+  services: v.array(v.object({ service: v.string(), pauseLimit: v.optional(v.number()) })),
   upgrade: v.optional(Upgrade),
 });
 

@@ -1,10 +1,12 @@
 // The executor on real processes. Its ssh runs the commands on this machine, after a banner and a greeting.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { until } from '@koi/lib/base/until.fixture';
+import { VERSION } from '@koi/lib/base/version';
 import { describeFailure, type Failure } from '@koi/lib/terminal/command-failure';
 import test, { type ExecutionContext } from 'ava';
 import * as v from 'valibot';
@@ -18,6 +20,7 @@ import { HostDirectory } from './host-directory.ts';
 const PROGRAMS = {
   ssh: `#!/bin/sh
 echo 'Authorized use only' >&2
+while [ "$1" = -o ]; do shift 2; done
 case $1 in
   *@closed) printf 'Permission denied (publickey).\\r\\n' >&2; exit 255 ;;
   *@dead) exec flock HERE/alive sleep 100 ;;
@@ -99,30 +102,27 @@ test.serial('a failure keeps its hints, and a wrong answer is named but not quot
   );
 });
 
-test.serial('the failures of an earlier release are understood', async (t) => {
+test.serial('a host that lacks a command or a step has an earlier release', async (t) => {
   hosts(t);
-  const prints = (lines: string) => shell(`echo '${lines}' >&2; exit 1`);
-  t.is(
-    await failureOf(t, prints('koi-setup: error: it is full\nkoi-setup: hint: make room')),
-    'koi: error: on a: it is full\nkoi: hint: make room\n',
-  );
   for (const request of [
     { host, command: ['later-command'] },
-    prints('the request is not valid: step: Invalid type'),
+    { host, command: ['restore-files-step'], body: { step: 'later-step' } },
   ])
     t.regex(await failureOf(t, request), /a has an earlier release of koi/);
 });
 
-test.serial(
-  'a parcel after a greeting is read, and an empty one is no equal configuration',
-  async (t) => {
-    hosts(t);
-    const compare = (...options: readonly string[]) =>
-      SSH.pipe(shell('echo Welcome; echo null'), { host, command: ['compare-config', ...options] });
-    t.like(await compare(), { errors: 'the primary does not have this service' });
-    t.like(await compare('--new'), { out: '{}\n' });
-  },
-);
+test.serial("a host's facts have the version of its koi", async (t) => {
+  hosts(t);
+  t.like(await SSH.facts(host), { version: VERSION });
+});
+
+test.serial('an empty parcel is no equal configuration', async (t) => {
+  hosts(t);
+  const compare = (...options: readonly string[]) =>
+    SSH.pipe(shell('echo null'), { host, command: ['compare-config', ...options] });
+  t.like(await compare(), { errors: 'the primary does not have this service' });
+  t.like(await compare('--new'), { out: '{}\n' });
+});
 
 test.serial('the check of staged services passes on warnings and mistakes', async (t) => {
   const { place, path } = hosts(t);

@@ -1,6 +1,5 @@
 // Tests `restore-files` on real files. The master is a, and both hosts' state directories lie in one folder.
 import { execFileSync } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +17,7 @@ import { restoreFilesOn } from '../../../services/setup/src/restoring/restore-fi
 import type { RestoreOptions } from '../../../services/setup/src/restoring/restore-plan.ts';
 import { RestoreRequest } from '../../../services/setup/src/restoring/restore-request.ts';
 import { takeStep } from '../../../services/setup/src/restoring/restore-step.ts';
-import { basicsOn, failed, memberFacts, printed } from './memory/executor-basics.ts';
+import { basicsOn, memberFacts, printed } from './memory/executor-basics.ts';
 import { quietSession } from './memory/interruptions.ts';
 
 const test = skipIfMissing(
@@ -31,8 +30,6 @@ const test = skipIfMissing(
 
 /** In memory, so that the syncs do not wait for other tests' writes. */
 const MEMORY = '/dev/shm';
-
-const EARLIER_STEPS = ['list', 'tidy', 'pack', 'receive', 'place', 'discard'];
 
 const REPLACE = { replace: true, yes: true };
 
@@ -49,8 +46,6 @@ function clusterOf(master: string, result: CheckResult = CheckResult.PASSED) {
 class Site {
   cluster = clusterOf('a');
   afterStep: (step: string) => unknown = () => {};
-  /** The host that has an earlier release. */
-  earlier = '';
   /** The output of the last command, even if that has failed. */
   lines: string[] = [];
   readonly folder: string;
@@ -82,9 +77,6 @@ class Site {
     const written = { agent: 'files', directory: `${this.#directory}/` };
     if (command[0] === 'add-service-step')
       return printed({ agents: [], services: [{ name: 'files', group: '', text: '', written }] });
-    const { step } = v.parse(RestoreRequest, body);
-    if (host.name === this.earlier && !EARLIER_STEPS.includes(step))
-      return failed('the request is not valid: step: Invalid type', 1);
     return printed(await this.step(host.name, body));
   }
 
@@ -95,26 +87,6 @@ class Site {
     const answer = takeStep(request, pipe.fd, pipe.fd);
     this.afterStep(request.step);
     return answer;
-  }
-
-  /** Sends the requests that the koi-setup of an earlier release sends for b's files. */
-  async restoreAsEarlier(): Promise<void> {
-    const state = '/state';
-    const { parcels = [] } = await this.step('b', {
-      step: 'list',
-      state,
-      directories: [this.#directory],
-    });
-    for (const { shelf: _, ...parcel } of parcels) {
-      const id = `2027-01-04-from-b-${randomUUID()}`;
-      for (const [step, host] of Object.entries({
-        pack: 'b',
-        receive: 'a',
-        place: 'a',
-        discard: 'b',
-      }))
-        await this.step(host, { step, state, parcel, id });
-    }
   }
 
   /** `answer` plays a person at a terminal, who has seen this output. */
@@ -331,23 +303,11 @@ test('--from restores from each place that this release or an earlier one keeps'
     await t.throwsAsync(site.restore({ from }), { message: /has no files of files in/ });
 });
 
-test('a host with an earlier release is refused before anything changes', async (t) => {
-  const site = new Site(t, VERSIONS);
-  for (const host of ['a', 'b']) {
-    site.earlier = host;
-    await t.throwsAsync(site.restore(REPLACE), {
-      message: new RegExp(`^${host} has an earlier release`),
-    });
-  }
-  t.is(site.sh('cat "$D"/*'), 'older live same own');
-});
-
-test('the requests of an earlier koi-setup only add, and lose nothing', async (t) => {
-  const site = new Site(t, VERSIONS);
-  await t.throwsAsync(site.restoreAsEarlier(), { message: /still set aside/ });
-  t.is(site.sh('cat "$D"/*; ls "$B"; rm "$B"/[235]'), 'added older live same own 1 2 3 4 5');
-  await site.restoreAsEarlier();
-  t.is(site.sh('ls b/aside; put "$D/.koi-files/kept.2027-01-04-from-b-00/replaced/T/f" old 5'), '');
+test('the files that 0.2.0 has kept in the work directory reach the shelf', async (t) => {
+  const site = new Site(
+    t,
+    'mkdir -m 700 "$D/.koi-files"; put "$D/.koi-files/kept.2027-01-04-from-b-00/replaced/T/f" old 5',
+  );
   await site.restore();
   t.is(site.sh('ls a/kept'), '2027-01-04-from-b-00');
 });

@@ -131,7 +131,7 @@ test('password files arrive whole, and replace only an empty one', (t) => {
     exit: 1,
     err: 'koi-setup: error: the copy of the passwords is not complete JSON\n',
   });
-  t.like(to.setup(['take-passwords', ...on(to)], `Welcome\n${out}`), { exit: 0, err: '' });
+  t.like(to.setup(['take-passwords', ...on(to)], out), { exit: 0, err: '' });
   t.deepEqual(to.read('keys'), { empty: 'of a', own: 'own', 'new/one': 'of a' });
   t.is(statSync(join(to.folder, 'keys/empty')).mode & 0o777, 0o600);
 });

@@ -1,6 +1,7 @@
 // `koi-setup add-service-step REQUEST`: one question or step of `add-service` on this host.
 
 import { existsSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
 import { AddingRequest } from '@koi/lib/services/adding-request';
 import { Logins } from '@koi/lib/services/inventory-request';
 import { misused } from '@koi/lib/terminal/command-failure';
@@ -8,7 +9,6 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
 import { proposalHere } from '../application/own-proposal.ts';
-import { pipedLine } from '../own-host/earlier-release.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { installPackages } from '../own-host/package-installer.ts';
 import { tryPort } from '../own-host/port-trial.ts';
@@ -69,7 +69,11 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       return JSON.stringify((await askInventory({ step: 'secrets', service })).logins);
     }
     case 'configure-pooler': {
-      const logins = parseMessage(Logins, await pipedLine(), "the list of PostgreSQL's users");
+      const logins = parseMessage(
+        Logins,
+        await text(process.stdin),
+        "the list of PostgreSQL's users",
+      );
       const service = await draftedService(services, 'pgbouncer', { configuration: request.file });
       return await configureServer(service, logins);
     }

@@ -436,7 +436,7 @@ export function planService(
   // A new group has its master on the first host that gets one of its services.
   const first =
     recipe.first ?? (groupOf(seen.cluster, draft.group) ? undefined : holder) ?? seen.usual;
-  const settings = withSameKey({ ...recipe.found, ...draft.settings }, draft, first, seen.targets);
+  const settings = withSameKey({ ...recipe.found, ...draft.settings }, draft, first);
   const work: PlanContext = {
     ...seen,
     recipe,
@@ -456,11 +456,7 @@ export function planService(
   };
   return {
     ...recipe,
-    remarks: [
-      ...(recipe.remarks ?? []),
-      ...applicationRemarks(draft, seen.keyDoubts),
-      ...storageRemarks(seen),
-    ],
+    remarks: [...(recipe.remarks ?? []), ...applicationRemarks(draft), ...storageRemarks(seen)],
     preparation: recipe.preparation ?? [],
     standbys,
     restarted: restartedOf(work),

@@ -7,7 +7,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { fullName } from '@koi/lib/base/host-names';
 import { serviceEntriesIn } from '@koi/lib/config/intended-differences';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
-import { type Catalog, listIn, textIn } from '@koi/lib/services/host-inventory';
+import { listIn, textIn } from '@koi/lib/services/host-inventory';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import {
@@ -25,7 +25,7 @@ import { askVolume } from '../hosts/volume-request.ts';
 import { placeIn } from '../volumes/standby-steps.ts';
 import { type AddingExecutor, askCatalog, askInventory } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
-import { dependsOnFailureKeys, withFailureKeys } from './application-defaults.ts';
+import { withFailureKeys } from './application-defaults.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { Obstacles } from './obstacles.ts';
 import { type Draft, draftService, pooledService, type ServiceArguments } from './service-draft.ts';
@@ -38,8 +38,6 @@ export interface AddingSurvey extends Situation {
   readonly cluster: Cluster;
   /** The hosts that run only some services on purpose, and do not get this one. */
   readonly spared: readonly Member[];
-  /** Why hosts may not understand `failed.restarts` and `failed.failover`. They are asked only if that matters. */
-  readonly keyDoubts: readonly string[];
 }
 
 /** Returns the hosts that run services. Throws if one does not answer, since it may have the data. */
@@ -233,26 +231,6 @@ async function listenersFor(executor: AddingExecutor, hosts: readonly Member[], 
 }
 
 /**
- * Returns why hosts may not understand `failed.restarts` and `failed.failover`. Witnesses count too: a leader of an
- * earlier release does not know that a master may lack a contained service.
- */
-async function keyDoubtsIn(
-  { members, absent }: Survey,
-  catalogOn: (host: Member) => Catalog | Promise<Catalog>,
-): Promise<readonly string[]> {
-  const doubts = members.map(async (host) => {
-    try {
-      const { knowsFailureKeys } = await catalogOn(host);
-      return knowsFailureKeys ? [] : `${host.name} has an earlier release of koi`;
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      return error.message;
-    }
-  });
-  return [...(await Promise.all(doubts)).flat(), ...absent.values()];
-}
-
-/**
  * Collects what the plan of `add-service` needs: the cluster's state, a draft of the service, and each host's
  * inventory. Changes no host. Throws if nobody leads, or a host that runs services does not answer.
  */
@@ -275,10 +253,7 @@ export async function surveyForService(
     { ...wish, words: withFullNames(withVolumeHosts(wish, names), names) },
     asked.map(({ catalog }) => catalog),
   );
-  const catalogOn = (host: Member) =>
-    asked.find((one) => one.host === host)?.catalog ?? askCatalog(executor, host, wish.agent);
-  const keyDoubts = dependsOnFailureKeys(wished) ? await keyDoubtsIn(seen, catalogOn) : [];
-  const draft = withHolders(withFailureKeys(wished, keyDoubts), runners);
+  const draft = withHolders(withFailureKeys(wished), runners);
   const hosts = runners.filter((host) => getsService(host, draft));
   requireFirstHost(hosts, draft);
   const answers = await Promise.allSettled(
@@ -305,7 +280,6 @@ export async function surveyForService(
     volume: await surveyVolume(executor, targets, cluster, draft),
     maintenance: cluster.maintenance,
     isDryRun: options.dryRun === true,
-    keyDoubts,
     via: seen.via,
     cluster,
     spared: runners.filter((host) => !hosts.includes(host)),

@@ -2,7 +2,6 @@
 import { parseBoolean } from '@koi/lib/config/config-value';
 import type { Written } from '@koi/lib/services/host-inventory';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
-import { refused } from '@koi/lib/terminal/command-failure';
 import { type Draft, HOW_TO_CHANGE } from './service-draft.ts';
 import { namesOf } from './service-recipe.ts';
 import { type GroupMember, rolesIn, startsAfter } from './start-order.ts';
@@ -19,10 +18,6 @@ function hasKeys(written: Written): boolean {
   return Object.keys(USUAL_KEYS).some((key) => key in failedIn(written));
 }
 
-function isTimer({ agent }: Draft): boolean {
-  return agent.name === 'systemd-timer';
-}
-
 /** The roles in the group once it has the new service, which is `own`. */
 function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
   const own: GroupMember = { name, priority, written: { ...settings, agent: agent.name } };
@@ -30,32 +25,14 @@ function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
 }
 
 /**
- * Whether the plan depends on all hosts understanding `failed.restarts` and `failed.failover`: the service sets one of
- * them, is a timer, or its group has an application next to a database.
- */
-export function dependsOnFailureKeys(draft: Draft): boolean {
-  return hasKeys(draft.settings) || isTimer(draft) || rolesWith(draft).applications.length > 0;
-}
-
-/**
  * Returns the draft with defaults for `failed.restarts` and `failed.failover` if it is a new timer, or a new
- * application next to a database. `doubts`: why hosts may not understand these keys. If there are any, it adds no
- * defaults, and throws if the user has typed such a key.
+ * application next to a database.
  */
-export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft {
-  const { settings, existing } = draft;
+export function withFailureKeys(draft: Draft): Draft {
+  const { agent, settings, existing } = draft;
   if (existing !== undefined) return draft;
-  if (doubts.length > 0 && hasKeys(settings)) {
-    throw refused(
-      [
-        'failed.restarts and failed.failover can be used only if all hosts are known to support them',
-        ...doubts,
-      ].join('\n'),
-      'upgrade those hosts or bring them back, or leave these settings out',
-    );
-  }
   const { own, applications } = rolesWith(draft);
-  if (doubts.length > 0 || !(isTimer(draft) || applications.includes(own))) return draft;
+  if (agent.name !== 'systemd-timer' && !applications.includes(own)) return draft;
   return { ...draft, settings: { ...settings, failed: { ...USUAL_KEYS, ...failedIn(settings) } } };
 }
 
@@ -71,13 +48,11 @@ function describeKeys({ name, written }: GroupMember, databases: string): string
 /**
  * Returns advice for the applications in `bare`, which lack the keys, so that their failure takes the databases down.
  */
-function keyAdvice(bare: readonly GroupMember[], databases: string, doubts: readonly string[]) {
+function keyAdvice(bare: readonly GroupMember[], databases: string) {
   if (bare.length === 0) return [];
-  const when = doubts.length === 0 ? '' : ', once all hosts support these settings';
   return [
     ...bare.map(({ name }) => `a failure of ${name} takes ${databases} down too`),
-    `to prevent that, add ${USUAL_LINE} to the ${SERVICE_FILE} of ${namesOf(bare)}${when}`,
-    ...doubts,
+    `to prevent that, add ${USUAL_LINE} to the ${SERVICE_FILE} of ${namesOf(bare)}`,
   ];
 }
 
@@ -92,9 +67,9 @@ function orderAdvice(application: GroupMember, needed: readonly GroupMember[]): 
 
 /**
  * Returns remarks for the user on the applications that the new service affects: their start order, and whether their
- * failure takes a database down. `doubts`: why hosts may not understand `failed.restarts` and `failed.failover`.
+ * failure takes a database down.
  */
-export function applicationRemarks(draft: Draft, doubts: readonly string[]): readonly string[] {
+export function applicationRemarks(draft: Draft): readonly string[] {
   const { own, databases, addresses, applications } = rolesWith(draft);
   const needed = [...databases, ...addresses];
   const isApplication = applications.includes(own);
@@ -102,7 +77,7 @@ export function applicationRemarks(draft: Draft, doubts: readonly string[]): rea
   const concerned = isApplication ? [own] : applications;
   const bare = addresses.includes(own) ? [] : concerned.filter(({ written }) => !hasKeys(written));
   const advice = [
-    ...keyAdvice(bare, namesOf(databases), doubts),
+    ...keyAdvice(bare, namesOf(databases)),
     ...concerned.flatMap((one) => orderAdvice(one, needed)),
   ];
   const order = concerned.flatMap((one) => {

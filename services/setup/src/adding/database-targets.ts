@@ -166,11 +166,7 @@ export function keepsData(host: Target, goal: WantedServer): boolean {
  */
 function discardedAccounts(host: Target, goal: WantedServer): readonly string[] {
   if (host === goal.first || keepsData(host, goal) || goal.kind.sharesPassword) return [];
-  const {
-    data,
-    accounts,
-    accountsError = 'that host has an earlier release of koi',
-  } = serverOn(host, goal) ?? {};
+  const { data, accounts, accountsError } = serverOn(host, goal) ?? {};
   if (accounts === undefined)
     return data === 'empty' ? [`all its accounts, which koi cannot read: ${accountsError}`] : [];
   const copied = serverOn(goal.first, goal)?.accounts ?? [];

@@ -21,19 +21,17 @@ function sameIn(written: Written): SameSetting {
 
 /**
  * Returns the settings with the proposal added to the typed packages and paths. It leaves out what another service
- * compares or copies already. There is no proposal while a host has an earlier release, which would refuse the key.
+ * compares or copies already.
  */
 export function withSameKey(
   settings: Written,
   { agent, others }: Readonly<{ agent: AgentFacts; others: readonly InstalledService[] }>,
   first: Surveyed,
-  targets: readonly Surveyed[],
 ): Written {
   if (agent.settings.some(({ name }) => name === 'same')) return settings;
   const { same: _, ...rest } = settings;
   if (settings['same'] === NO_PROPOSAL) return rest;
-  const isKnown = targets.every(({ inventory }) => inventory.same !== undefined);
-  const proposal = (isKnown && first.inventory.same) || { packages: [], paths: [] };
+  const proposal = first.inventory.same ?? { packages: [], paths: [] };
   const written = others.map((one) => one.written);
   const copied = [...written, { ...settings, agent: agent.name }]
     .filter((one) => one['agent'] === 'files')

@@ -53,6 +53,7 @@ import {
 } from '../hosts/service-copy.ts';
 import { type Host, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
+import { requireSupportedRelease } from '../hosts/supported-release.ts';
 import { agentsIn, unitsIn } from '../hosts/tree-changes.ts';
 import { type JoiningOptions, type JoiningSteps, planJoining } from '../joining/joining-plan.ts';
 import { volumeServicesIn } from '../joining/member-volumes.ts';
@@ -260,6 +261,7 @@ function inspectHost(
 ): Newcomer {
   const { name, facts } = host;
   const listed = wanted.find((one) => one.name === name);
+  if (options.package === undefined) requireSupportedRelease([host]);
   if (facts.setup === '' && options.package === undefined)
     throw refused(
       `this release of koi is not installed on ${name}`,

@@ -1,4 +1,5 @@
 // `koi-setup init`: sets up a cluster over ssh. Steps that are already done have no effect.
+
 import type { PresetName } from '@koi/lib/config/timing-rules';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
@@ -16,6 +17,7 @@ import { portTrial } from '../hosts/open-ports.ts';
 import { remark, type StepOptions, takeSteps } from '../hosts/setup-steps.ts';
 import { type Host, requireUser } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
+import { requireSupportedRelease } from '../hosts/supported-release.ts';
 import { requireName, type WantedNode } from '../pki/node-address.ts';
 
 interface InitOptions extends StepOptions {
@@ -62,6 +64,7 @@ export async function init(
   }
   const [first] = hosts;
   if (first === undefined) throw misused('no hosts were given');
+  if (options.package === undefined) requireSupportedRelease(hosts);
   for (const host of hosts) requireNoOtherCluster(host, first);
   for (const host of hosts) requireFit(host, first);
   const nodes = await Promise.all(hosts.map((host) => nodeOf(executor, host, first)));

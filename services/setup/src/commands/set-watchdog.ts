@@ -33,7 +33,6 @@ import {
 import type { Executor, Step } from '../hosts/host-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
-import { EARLIER_RELEASE } from '../own-host/earlier-release.ts';
 import { describeChoice, nameToStore } from '../own-host/watchdog-choice.ts';
 
 /** A runner reports within seconds of its start, and a watchdog that has failed does not recover by waiting. */
@@ -70,7 +69,7 @@ export const prepare: Prepare<WatchdogOptions> = async (executor, session, _args
   requireReach(seen);
   requireSameTimes(seen);
   const hosts = hostsWithServices(seen, cluster);
-  if (!off) await requireSupport(executor, seen, cluster);
+  if (!off) await requireSupport(executor, seen);
   const settings = off
     ? hosts.map((host) => ({
         host,
@@ -122,7 +121,7 @@ function hostsWithServices({ members }: Survey, cluster: Cluster): readonly Memb
 }
 
 /** Throws if the times are too short for any watchdog, or a release lacks the key, even on a witness: it may lead. */
-async function requireSupport(executor: Executor, { via, members }: Survey, cluster: Cluster) {
+async function requireSupport(executor: Executor, { via, members }: Survey) {
   const { timing } = via.config;
   if (timing.demoteGrace < WATCHDOG_TIMEOUT_MIN)
     throw refused(
@@ -131,13 +130,6 @@ async function requireSupport(executor: Executor, { via, members }: Survey, clus
     );
   for (const host of members)
     outputFrom(host.name, await executor.act({ kind: 'check-watchdog', host, device: undefined }));
-  const old = cluster.runners.find(
-    ({ name, fenceHook }) => isHeard(cluster, name, 'runner') && fenceHook === undefined,
-  );
-  if (old !== undefined)
-    throw refused(
-      `koi-runner on ${old.name}, or koi-elector on ${cluster.leader}, ${EARLIER_RELEASE}`,
-    );
 }
 
 /** Chooses the watchdog of each host. Throws with all hosts that have no usable one. */

@@ -1,9 +1,7 @@
 // `koi-setup status`: shows the cluster and the verdict of `koi-admin get-cluster --check`, from any machine. It asks
 // all remembered hosts at once, so a host that is off causes no delay. It also names unfinished commands.
 
-import { type Cluster, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
-import { wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { printAnswer, printPage } from '@koi/lib/terminal/answer';
 import { EXIT, type ExitCode, Failure, unreachable } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
@@ -21,14 +19,8 @@ import { runs } from '../hosts/host-facts.ts';
 import type { Executor } from '../hosts/host-work.ts';
 import type { ShellResult } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
-import { withOutage } from '../own-host/earlier-release.ts';
 import { collectNotes } from './host-notes.ts';
-import {
-  abandonedPrimaries,
-  type HostNotes,
-  type UnfinishedCommand,
-  unfinishedCommands,
-} from './unfinished-commands.ts';
+import { type UnfinishedCommand, unfinishedCommands } from './unfinished-commands.ts';
 
 const VERDICTS = [EXIT.DONE, EXIT.REFUSED, EXIT.UNREACHABLE];
 
@@ -70,8 +62,7 @@ export async function showStatus(
   const notes = await collectNotes(executor, session, options, { ...view, cluster });
   const hosts = notes.filter((one) => typeof one !== 'string');
   const unfinished = unfinishedCommands(hosts, cluster);
-  const outage = view.verdict === EXIT.UNREACHABLE ? undefined : outageOf(hosts, cluster);
-  printView(session, view.said, unfinished, outage);
+  printView(session, view.said, unfinished);
   const warnings = [
     ...notes.flatMap((why) =>
       typeof why === 'string' ? `cannot check for unfinished commands: ${why}` : [],
@@ -79,30 +70,16 @@ export async function showStatus(
     ...unfinished.map(({ text }) => text),
   ];
   for (const text of warnings) session.terminal.err(`warning: ${escapeControlCharacters(text)}\n`);
-  return outage !== undefined && view.verdict === EXIT.DONE ? EXIT.REFUSED : view.verdict;
-}
-
-/**
- * Returns an outage that the output of an earlier release may lack, or undefined if there is none. Its electors have no
- * verdict, and its runners report no hand-back.
- */
-function outageOf(hosts: readonly HostNotes[], cluster: Cluster | undefined) {
-  const verdict = cluster && wholeVerdictIn(cluster);
-  if (verdict?.state === VerdictState.DOWN) return cluster?.verdict ? undefined : verdict.reason;
-  const services = abandonedPrimaries(hosts, cluster).join(', ');
-  if (services === '') return undefined;
-  return `koi no longer manages ${services}, and systemd has not taken over on all hosts`;
+  return view.verdict;
 }
 
 function printView(
   session: CommandRun,
   { out, errors }: ShellResult,
   unfinished: readonly UnfinishedCommand[],
-  outage: string | undefined,
 ): void {
   if (session.options.output !== 'json') {
-    const page = out.trimEnd().split('\n');
-    printPage(session, outage === undefined ? page : withOutage(page, outage));
+    printPage(session, out.trimEnd().split('\n'));
   } else if (out.startsWith('{')) {
     const answer = parseMessage(v.looseObject({}), out, 'the answer of get-cluster');
     printAnswer(session, { ...answer, unfinished }, []);

@@ -2,11 +2,10 @@
 import { create } from '@bufbuild/protobuf';
 import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { HandBackNote } from '@koi/lib/services/hand-back';
 import type { Stage } from '@koi/lib/services/major-upgrade';
 import test from 'ava';
-import { abandonedPrimaries, type HostNotes, unfinishedCommands } from './unfinished-commands.ts';
+import { type HostNotes, unfinishedCommands } from './unfinished-commands.ts';
 
 type Notes = Partial<HostNotes>;
 
@@ -82,16 +81,6 @@ test('a service that a host lacks points to add-service, unless that is meant', 
     unfinishedCommands(hostsWith(a, b), create(ClusterSchema, { runners }));
   t.regex(find({}, {})[0]?.text ?? '', /^db is missing on b: run `koi-setup add-service`/);
   t.deepEqual([...find({ differs: ['db'] }, {}), ...find({}, { differs: ['db'] })], []);
-});
-
-test('a hand-back has abandoned only a primary that koi no longer runs', (t) => {
-  const abandoned = (a: Notes, state: ServiceState) => {
-    const runners = [{ name: 'a', state: RunnerState.MASTER, services: [{ name: 'db', state }] }];
-    return abandonedPrimaries(hostsWith(a, leaving('noted')), create(ClusterSchema, { runners }));
-  };
-  t.deepEqual(abandoned(leaving('noted'), ServiceState.PROMOTED), []);
-  t.deepEqual(abandoned(leaving('noted'), ServiceState.STOPPED), ['db']);
-  t.deepEqual(abandoned(leaving('released'), ServiceState.STOPPED), []);
 });
 
 test('copy-config is not asked for after its service is gone', (t) => {

@@ -1,7 +1,6 @@
 // Decides from the hosts' notes which commands of koi-setup are unfinished. Such a command may also still be running.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { HostService } from '@koi/lib/services/hand-back';
 import { commandOf, type Stage, type Upgrade } from '@koi/lib/services/major-upgrade';
 import { groupsIn } from '../hosts/cluster-survey.ts';
@@ -96,17 +95,6 @@ function handBacks(hosts: Hosts): Found {
 /** Whether a hand-back has removed the service from the services directory, and has not given it to systemd yet. */
 function isWithdrawn({ isInstalled, note }: HostService): boolean {
   return !isInstalled && note?.stage === 'noted';
-}
-
-/** Lists the services whose primary koi has stopped for a hand-back, and systemd has not started. */
-export function abandonedPrimaries(hosts: Hosts, cluster: Cluster | undefined): readonly string[] {
-  const promoted = (cluster === undefined ? [] : groupsIn(cluster))
-    .flatMap(({ runners }) => runners.filter(({ state }) => state !== RunnerState.DISCONNECTED))
-    .flatMap(({ services }) => services.filter(({ state }) => state === ServiceState.PROMOTED));
-  const withdrawn = hosts.flatMap(({ name, services }) =>
-    services.filter((one) => isWithdrawn(one) && one.note?.handover.primary === name),
-  );
-  return namesOf(withdrawn).filter((name) => !namesOf(promoted).includes(name));
 }
 
 function upgrades(hosts: Hosts): Found {

@@ -1,11 +1,11 @@
 // The hidden commands with which a host packs, compares, takes and reloads a database's configuration. A parcel goes
 // from one host's standard output to another's input, since it has passwords.
+import { text } from 'node:stream/consumers';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { type CopiedService, Parcel } from '@koi/lib/services/configuration-copy';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { pipedLine } from '../own-host/earlier-release.ts';
 import { askAgent, replaceAsRoot } from './agent-step.ts';
 import { installedServices, passwordOf, plannedService } from './copied-services.ts';
 import { startNamesOf, startNotes } from './start-inventory.ts';
@@ -38,7 +38,7 @@ async function serviceNamed(session: CommandRun, name: string): Promise<CopiedSe
  * if the service has no files. A new standby has no settings of its own yet, and uses the primary's.
  */
 async function useParcel(session: CommandRun, step: 'compare' | 'take', options: TakeOptions) {
-  const parcel = parseMessage(Parcel, await pipedLine(), "the primary's configuration");
+  const parcel = parseMessage(Parcel, await text(process.stdin), "the primary's configuration");
   const isNew = options.new === true;
   if (parcel === null && isNew) return undefined;
   if (parcel === null)

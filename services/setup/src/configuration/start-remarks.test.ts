@@ -31,7 +31,7 @@ test("only the administrator's own additions are named", (t) => {
   );
 });
 
-test('a standby is told what it lacks, unless its release does not report that', (t) => {
+test('a standby is told what it lacks', (t) => {
   const key = '17/main';
   const first = { name: 'a', server: { key, variables: ['KEY', 'TZ'], limits: ['UMask='] } };
   t.deepEqual(startRemarks({ name: 'b', server: { ...first.server, variables: ['TZ'] } }, first), [
@@ -40,5 +40,4 @@ test('a standby is told what it lacks, unless its release does not report that',
       'If koi is already running the server by then, run `koi-admin restart b`',
   ]);
   t.is(startRemarks({ name: 'b', server: undefined }, first).length, 2);
-  t.deepEqual(startRemarks({ name: 'b', server: { key } }, first), []);
 });

@@ -96,8 +96,6 @@ export function startRemarks({ name, server }: HostStart, first: HostStart): rea
   const dropIn = "a drop-in for the package's systemd unit";
   const file = key.includes('/') ? `/etc/postgresql/${key}/environment` : dropIn;
   const lacks = (wanted: readonly string[], own: readonly string[] | undefined, place: string) => {
-    // An earlier release does not report them.
-    if (server !== undefined && own === undefined) return [];
     const names = wanted.filter((one) => !own?.includes(one)).join(', ');
     if (names === '') return [];
     return [

@@ -21,6 +21,7 @@ import { type HostAccess, type LoginAttempt, logIn } from './host-login.ts';
 import { type KnownHost, rememberHosts } from './known-clusters.ts';
 import type { StepOptions } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
+import { requireSupportedRelease } from './supported-release.ts';
 
 export type { Member };
 
@@ -50,7 +51,7 @@ export interface Surveyor extends HostAccess {
 /**
  * Finds the cluster and logs in to its hosts. Returns the cluster's state, the members that answer, and why the others
  * do not. It changes no host, but may update this user's remembered hosts. `except`: hosts that are not asked.
- * `leaving`: a host to avoid as `via`.
+ * `leaving`: a host to avoid as `via`. Throws if a member's release is too old.
  */
 export async function survey(
   session: CommandRun,
@@ -89,6 +90,7 @@ export async function survey(
     via,
     ...found.flatMap(([, member]) => (typeof member === 'string' ? [] : member)),
   ];
+  requireSupportedRelease(members);
   const absent = new Map(
     found.flatMap(([name, why]) => (typeof why === 'string' ? [[name, why] as const] : [])),
   );
@@ -286,10 +288,7 @@ export function requireReach({ absent, members, cluster }: Survey): void {
           'it: fix the login, or name another user with --user',
       );
   }
-  const old = members.filter(({ facts }) => facts.setup === '').map(({ name }) => name);
-  if (old.length > 0)
-    throw refused(
-      `koi-setup is missing on ${old.join(', ')}, where an earlier release of koi is installed`,
-      'upgrade koi there first',
-    );
+  const bare = members.filter(({ facts }) => facts.setup === '').map(({ name }) => name);
+  if (bare.length > 0)
+    throw refused(`koi-setup is missing on ${bare.join(', ')}`, 'install koi there first');
 }

@@ -32,6 +32,7 @@ export const REBOOT_DUE = '/run/koi-reboot-due';
 const QUESTIONS = {
   hostname: 'uname -n',
   setup: 'command -v koi-setup',
+  version: 'koi-setup --version',
   config: `cat ${CONFIG_FILE}`,
   trusted: 'cat /etc/koi/tls/ca.pem',
   certificate: 'cat /etc/koi/tls/host.pem',

@@ -6,7 +6,6 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 import { isOrder, isRepeatable } from '../own-host/admin-orders.ts';
-import { isEarlierRelease } from '../own-host/earlier-release.ts';
 import { copyRequests, copyToNewHost } from './application-files.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
 import { pipeLine, type Request, type Requester, requestLine } from './host-request.ts';
@@ -90,7 +89,8 @@ export function interpreterOn(executor: Executor): Interpreter<HostWork> {
     attempt(work, waited) {
       if (work.kind === 'volume')
         return executor.request(volumeRequest(work)).then((said) => outcomeOf(said, true));
-      if (work.kind === 'prepare-host') return prepareHost(executor, work);
+      if (work.kind === 'prepare-host')
+        return executor.request(joiningRequest(work)).then((said) => outcomeOf(said, true));
       if (work.kind === 'copy-application') return copyToNewHost(executor, work);
       if (work.kind === 'try-ports') return tryPorts(executor, work);
       return isWait(work) ? pollWait(executor, work, waited) : act(executor, work);
@@ -107,15 +107,6 @@ function joiningRequest({ host, body }: JoiningWork): Request {
     body,
     locks: true,
     ...(installs && { limit: 'uncut' }),
-  };
-}
-
-async function prepareHost(executor: Requester, work: JoiningWork): Promise<Outcome> {
-  const said = await executor.request(joiningRequest(work));
-  if (work.body.packages.length > 0 || !isEarlierRelease(said)) return outcomeOf(said, true);
-  return {
-    kind: 'done',
-    notes: [`${work.host.name} has an earlier release of koi, which cannot check that`],
   };
 }
 

@@ -1,10 +1,9 @@
 // How every command asks koi's programs on a host, and reads their answers.
 import { ONE_AT_A_TIME } from '@koi/lib/services/major-upgrade';
-import { type Failure, refused } from '@koi/lib/terminal/command-failure';
+import { EXIT, type Failure, refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type * as v from 'valibot';
 import { type Order, orderWords } from '../own-host/admin-orders.ts';
-import { EARLIER_RELEASE, isEarlierRelease } from '../own-host/earlier-release.ts';
 import type { Surveyor } from './cluster-survey.ts';
 import type { Clock } from './setup-steps.ts';
 import { type Host, type Limit, on, type ShellResult, words } from './shell-host.ts';
@@ -61,11 +60,12 @@ export function orderLine(host: Host, order: Order): string {
 }
 
 /**
- * Returns the error for a command that has failed on the host `name`: its messages and hints, or that the host's koi is
- * too old.
+ * Returns the error for a command that has failed on the host `name`: its messages and hints, or that the host's
+ * release lacks the command or its step.
  */
 export function failureOn(name: string, said: ShellResult): Failure {
-  if (isEarlierRelease(said)) return refused(`${name} ${EARLIER_RELEASE}`);
+  if (said.code === EXIT.USAGE)
+    return refused(`${name} has an earlier release of koi: upgrade it first`);
   return refused(`on ${name}: ${said.errors || 'the step was interrupted'}`, ...(said.hints ?? []));
 }
 

@@ -161,7 +161,7 @@ export interface PortsWork {
   readonly list?: ElectorList;
 }
 
-/** Checks a new host's databases, and installs packages. A host with an earlier release leaves out the check. */
+/** Checks a new host's databases, and installs packages. */
 export type JoiningWork = On<'prepare-host', { body: JoiningRequest }>;
 
 export type ApplicationWork = { readonly kind: 'copy-application' } & FilesTransfer;

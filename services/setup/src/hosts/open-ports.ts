@@ -3,22 +3,17 @@ import { assert } from '@koi/lib/base/assert';
 import type { Duration } from '@koi/lib/base/time';
 import { hostOf, readAddress } from '@koi/lib/config/config-address';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { isEarlierRelease } from '../own-host/earlier-release.ts';
 import type { PortTrial } from '../own-host/port-trial.ts';
 import type { ElectorList } from './cluster-survey.ts';
 import { runs } from './host-facts.ts';
 import type { Requester } from './host-request.ts';
 import type { PortsWork, Step } from './host-work.ts';
 import { type Outcome, outcomeOfAll } from './setup-steps.ts';
-import type { ShellResult } from './shell-host.ts';
 
 const TRIAL_MAX: Duration = 6_000;
 
 /** The shortest time for which the tests of all hosts must overlap. */
 const OVERLAP_MIN: Duration = 1_000;
-
-/** The shell's exit code on a host whose release has no koi-setup. */
-const NOT_FOUND = 127;
 
 /** Returns the step that tests whether the hosts reach the electors' ports. */
 export function portTrial(work: Omit<PortsWork, 'kind'>): Step {
@@ -70,13 +65,9 @@ async function listOf(
   return facts.config?.electors ?? [];
 }
 
-function lacksCommand(said: ShellResult): boolean {
-  return isEarlierRelease(said) || said.code === NOT_FOUND;
-}
-
 /**
  * Tests the connections to the electors' ports from and to the new hosts, on all hosts at once. The outcome is `failed`
- * if one is blocked. Hosts whose koi lacks this test are skipped.
+ * if one is blocked.
  */
 export async function tryPorts(executor: Requester, work: PortsWork): Promise<Outcome> {
   const trials = trialsOf(work, await listOf(executor, work));
@@ -90,9 +81,7 @@ export async function tryPorts(executor: Requester, work: PortsWork): Promise<Ou
         }),
       ),
     );
-    if (answers.some((said, at) => lacksCommand(said) && trials[at]?.trial.listener))
-      return { kind: 'done', notes: ['skipped, because a host has an earlier release of koi'] };
-    return outcomeOfAll(answers.filter((said) => !lacksCommand(said)));
+    return outcomeOfAll(answers);
   };
   const start = executor.clock.now();
   const outcome = await attempt(TRIAL_MAX);

@@ -204,9 +204,8 @@ const LINES: Lines = {
     on(host, `systemctl enable --now ${daemons.map((one) => `koi-${one}`).join(' ')}`),
   disable: ({ host, daemon }) => {
     const line = `systemctl disable --now koi-${daemon}`;
-    // The services stay on the disk, so their units would stay guarded. Earlier releases lack that program.
-    const guards = '/usr/share/koi/agents/resident/unit-guards';
-    const release = `{ test ! -e ${guards} || ${guards} release; }`;
+    // The services stay on the disk, so their units would stay guarded.
+    const release = '/usr/share/koi/agents/resident/unit-guards release';
     return on(host, daemon === 'runner' ? inTurn(line, release) : line);
   },
   restart: ({ host, daemon }) => on(host, `systemctl restart koi-${daemon}`),

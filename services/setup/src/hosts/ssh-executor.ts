@@ -4,14 +4,11 @@ import { fromJsonString } from '@bufbuild/protobuf';
 import { GetClusterResponseSchema } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
-import { localAgentsOf } from '@koi/lib/settings/agent-folders';
-import { EXIT } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { jsonOf, Refusal } from '@koi/lib/terminal/json-message';
 import { ERROR_FORMAT } from '@koi/lib/terminal/run-program';
 import { outlastTerminal } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
-import { isEarlierRelease, printedRefusal, showsUnreadiness } from '../own-host/earlier-release.ts';
 import { parseTree } from '../own-host/service-tree.ts';
 import { resolveNodes } from '../pki/node-address.ts';
 import { factsOf, PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
@@ -52,7 +49,7 @@ async function run(
   const said = await runLine(line, typeof limit === 'number' ? limit : undefined, input);
   const refusals = said.errors.split('\n').map((text): v.InferOutput<typeof Refusal> => {
     const { success, output } = v.safeParse(jsonOf(Refusal), text);
-    return success ? output : printedRefusal(text);
+    return success ? output : { error: text, hints: [] };
   });
   // The other lines next to such a failure are koi-admin's progress.
   const ofChange = refusals.find(({ effect }) => effect !== undefined);
@@ -156,15 +153,9 @@ export const SSH: Executor = {
       versions: new Map([...found].map(([, name = '', version = '']) => [name, version])),
     };
   },
-  async status(host, format) {
-    const show = words('koi-admin', 'get-cluster', '-o', format);
-    if (format === 'json') return await ask(host, `${show} --check`);
-    const checked = await ask(host, `${show} --check --page`);
-    if (!isEarlierRelease(checked)) return checked;
-    const page = await ask(host, show);
-    // A second question could have another answer than the page.
-    const isUnready = page.succeeded && showsUnreadiness(page.out);
-    return isUnready ? { ...page, succeeded: false, code: EXIT.REFUSED } : page;
+  status(host, format) {
+    const check = words('koi-admin', 'get-cluster', '-o', format, '--check');
+    return ask(host, format === 'json' ? check : `${check} --page`);
   },
   download: async (host) => parseTree(await answerOf(host, 'koi-setup pack-services', STEP_MAX)),
   async upload(host, tree, digest) {
@@ -178,16 +169,12 @@ export const SSH: Executor = {
   services: (host, directory) => linesFrom(host, words('koi-setup', 'list-services', directory)),
   passwords: (host, directory, skipped) =>
     linesFrom(host, words('koi-setup', 'list-passwords', directory, ...skipped)),
-  agents(host, directory, skipped) {
-    // Earlier releases lack this command, but their hosts have no local agents either.
-    const hasNone = `! ${words('test', '-d', localAgentsOf(directory))}`;
-    const list = words('koi-setup', 'list-agents', directory, ...skipped);
-    return linesFrom(host, `${hasNone} || ${list}`);
-  },
+  agents: (host, directory, skipped) =>
+    linesFrom(host, words('koi-setup', 'list-agents', directory, ...skipped)),
   digest(host, directories) {
     const members = directories.flatMap((directory) => ['-C', directory, '.']);
     const line = `${words('tar', '-c', '--sort=name', ...members)} | sha256sum`;
-    // tar fails with exit code 2, which would stand for an earlier release.
+    // tar fails with exit code 2, which `failureOn` would take for an unknown command.
     return digestFrom(host, `${words('bash', '-o', 'pipefail', '-c', line)} || false`);
   },
   unwatched: (host) => digestFrom(host, `! test -e ${UNWATCHED} || cat ${UNWATCHED}`),

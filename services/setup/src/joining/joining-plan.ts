@@ -20,7 +20,6 @@ import type { Executor, Step } from '../hosts/host-work.ts';
 import type { ServiceCopy } from '../hosts/service-copy.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
-import { isEarlierRelease } from '../own-host/earlier-release.ts';
 import { joiningVolumeSteps } from './member-volumes.ts';
 import { NO_OFFER, offerFor, type PackageOffer } from './package-offer.ts';
 
@@ -87,7 +86,7 @@ async function databasesOf(executor: Executor, { master, services }: Model) {
   return found;
 }
 
-/** Asks both hosts for their packages. A master with an earlier release offers none. */
+/** Asks both hosts for their packages. */
 async function offerOf(
   executor: Executor,
   { master, host }: { readonly master: Host; readonly host: Host },
@@ -95,7 +94,6 @@ async function offerOf(
 ): Promise<PackageOffer> {
   if (wanted.servers.length + wanted.applications.length === 0) return NO_OFFER;
   const said = await executor.request(installationRequest(master, { kind: 'packages', ...wanted }));
-  if (isEarlierRelease(said)) return NO_OFFER;
   return offerFor(await executor.packages(host), answerFrom(master.name, said, PackageSets));
 }
 

@@ -95,8 +95,8 @@ function isOfKoi(unit: string): boolean {
 }
 
 /**
- * Returns the name of the unit for an address service. Releases up to a00140ec always wrote `address-NAME.service`.
- * Such a unit is used again, so that no address has two.
+ * Returns the name of the unit for an address service. If a hand-back has already stored it as
+ * `address-NAME.service`, that name stays, so that no address has two units.
  */
 function addressUnitOf(service: string): string {
   const usual = `address-${service}.service`;

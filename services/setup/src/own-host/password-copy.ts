@@ -1,6 +1,7 @@
 // Copies password files from one host's standard output to another's input.
 
 import { lstatSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { ForeignLinkError, GuardedPath } from '@koi/lib/config/guarded-path';
@@ -8,7 +9,6 @@ import { type Failure, refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
-import { pipedLine } from './earlier-release.ts';
 import { accountOf } from './local-programs.ts';
 
 const PackedPasswords = v.array(
@@ -55,7 +55,11 @@ function copyFailure(file: string, error: unknown): Failure {
  * that this host lacks.
  */
 export const take: Run = async (session, files) => {
-  const passwords = parseMessage(PackedPasswords, await pipedLine(), 'the copy of the passwords');
+  const passwords = parseMessage(
+    PackedPasswords,
+    await text(process.stdin),
+    'the copy of the passwords',
+  );
   for (const [index, file] of files.entries()) {
     const password = passwords[index];
     if (password === undefined) throw refused(`${file} was not received`);
@@ -75,7 +79,7 @@ async function store(
 ): Promise<void> {
   using place = new GuardedPath(file, { makesDirectories: true });
   const found = lstatSync(place.pinned, { throwIfNoEntry: false });
-  // An earlier release may have left an empty file, if its copy was cut short.
+  // An interrupted copy may have left an empty file.
   if (found !== undefined && (!found.isFile() || found.size > 0)) return;
   const { base64, mode, user, group } = password;
   const [uid, gid] = [accountOf('passwd', user)?.number, accountOf('group', group)?.number];

@@ -55,7 +55,7 @@ export async function postgresqlService(config: Config, name?: string): Promise<
   if (others.length === 0) return service;
   throw refused(
     `this host has several PostgreSQL services: ${[service, ...others].map((one) => one.name).join(', ')}`,
-    'upgrade koi on the machine where you run the command, and choose one with --service',
+    'choose one with --service',
   );
 }
 
@@ -82,6 +82,6 @@ export const run: Run = async (session) => {
       .map(({ variables }) => Number(variables['KOI_SET_PAUSE_LIMIT']));
     return { service: name, pauseLimit: limits.length === 0 ? undefined : Math.min(...limits) };
   });
-  const facts: UpgradeFacts = { ...services[0], services, upgrade: storedUpgrade() };
+  const facts: UpgradeFacts = { service: services[0]?.service, services, upgrade: storedUpgrade() };
   session.terminal.out(`${JSON.stringify(facts)}\n`);
 };

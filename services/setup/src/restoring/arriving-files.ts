@@ -96,7 +96,7 @@ export function clearWork(state: string, directory: string): readonly string[] {
       remove(path);
       return [];
     }
-    // An earlier release has named the source in its ids, and has promised never to delete what it keeps.
+    // Directories in the format of 0.2.0 have the source host in their names. They must never be deleted.
     const isLasting = name.includes('-from-');
     const kept = isLasting ? `${keptIn(state)}/${name.slice('kept.'.length)}` : newKeptEntry(state);
     if (!move(path, kept))

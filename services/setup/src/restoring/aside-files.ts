@@ -3,7 +3,6 @@ import { renameSync, rmdirSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import { isWithin } from '@koi/lib/services/file-directories';
-import { runOrThrow } from '../own-host/local-programs.ts';
 import { statusOf, unless } from '../own-host/user-files.ts';
 import type { Parcel } from './restore-request.ts';
 import { newKeptEntry } from './shelves.ts';
@@ -27,13 +26,6 @@ export function dropReceived(state: string, parcel: Parcel, receipt: string): vo
     if (statusOf(path)?.isDirectory()) removeIfEmpty(path);
     else unless(['ENOENT'], () => unlinkSync(bytesOf(path)));
   }
-  removeEmptyParents(state, parcel);
-}
-
-/** Removes a whole parcel for the koi-setup of an earlier release. The master must have all of its files. */
-export function discardParcel(state: string, parcel: Parcel): void {
-  const paths = parcel.times.map((time) => `${state}/aside/${time}${parcel.directory}`);
-  runOrThrow(['rm', '-rf', '--one-file-system', ...paths]);
   removeEmptyParents(state, parcel);
 }
 

@@ -115,7 +115,6 @@ async function restoreService(
       ? 'all'
       : 'last';
   const finds: Find[] = [];
-  // Each host has to answer before anything changes, since one of an earlier release refuses this request.
   for (const host of hosts) {
     const answer = await restore.ask(host, { step: 'survey', directories, selection });
     if (from === undefined || host.name === from.host) finds.push({ ...answer, host });

@@ -28,15 +28,10 @@ const Selection = v.union([v.picklist(['last', 'all']), Directory]);
 
 export type Selection = v.InferOutput<typeof Selection>;
 
-/**
- * `state` is the service's directory in /var/lib/koi-files. `id` is new for each journey of a parcel.
- *
- * Only the koi-setup of earlier releases sends `list`, `place` and `discard`. Their hosts replace files by date in
- * `place`, and they refuse `survey` and `merge`, so this release can never make them replace a file.
- */
+/** `state` is the service's directory in /var/lib/koi-files. `id` is new for each transfer of a parcel. */
 export const RestoreRequest = v.variant('step', [
   v.object({
-    step: v.picklist(['survey', 'list']),
+    step: v.literal('survey'),
     state: Directory,
     directories: listOf(Directory),
     selection: v.optional(Selection, 'last'),
@@ -44,16 +39,7 @@ export const RestoreRequest = v.variant('step', [
   v.object({ step: v.literal('tidy'), state: Directory, directories: listOf(Directory) }),
   v.object({ step: v.literal('dismiss'), state: Directory, entries: listOf(Name) }),
   v.object({
-    step: v.picklist([
-      'pack',
-      'receive',
-      'compare',
-      'merge',
-      'receipt',
-      'drop',
-      'place',
-      'discard',
-    ]),
+    step: v.picklist(['pack', 'receive', 'compare', 'merge', 'receipt', 'drop']),
     state: Directory,
     parcel: Parcel,
     id: Name,

@@ -6,7 +6,7 @@ import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { type Arrival, clearWork, receiveParcel, withArrival } from './arriving-files.ts';
-import { discardParcel, dismissEntries, dropReceived } from './aside-files.ts';
+import { dismissEntries, dropReceived } from './aside-files.ts';
 import { mergeParcel, offerReplacements } from './parcel-merge.ts';
 import { type Parcel, type RestoreAnswer, RestoreRequest } from './restore-request.ts';
 import { surveyShelves } from './shelf-survey.ts';
@@ -66,7 +66,6 @@ export function takeStep(request: RestoreRequest, input = 0, output = 1): Partia
   const { state } = request;
   switch (request.step) {
     case 'survey':
-    case 'list':
       return surveyShelves(state, request.directories, request.selection);
     case 'tidy':
       return { notes: request.directories.flatMap((one) => clearWork(state, one)) };
@@ -81,9 +80,6 @@ export function takeStep(request: RestoreRequest, input = 0, output = 1): Partia
     }
     case 'drop':
       dropReceived(state, request.parcel, cat('-', input, 'pipe'));
-      return {};
-    case 'discard':
-      discardParcel(state, request.parcel);
       return {};
     default:
       return withArrival(request.parcel, request.id, (arrival) =>
@@ -109,14 +105,7 @@ function takeMasterStep(
     cat(`${arrival.stage}.receipt`, 'ignore', output);
     return {};
   }
-  const merged = mergeParcel(arrival, parcel);
-  // After `place` has succeeded, an earlier koi-setup deletes the whole parcel on its host.
-  if (step === 'place' && merged.obstacles.length > 0)
-    throw refused(
-      'the missing files were added, but others conflict with live files, and are still set aside',
-      'finish upgrading koi, including on the machine where you run koi-setup, and run the command again',
-    );
-  return merged;
+  return mergeParcel(arrival, parcel);
 }
 
 /** Runs the hidden command, and prints its answer as JSON. */

@@ -23,7 +23,6 @@ import {
   takeSteps,
 } from '../hosts/setup-steps.ts';
 import { groupOf, reportedOn } from '../leaving/departure-choice.ts';
-import { isEarlierRelease } from '../own-host/earlier-release.ts';
 import { type Obstacle, RestoreAnswer, type RestoreRequest } from './restore-request.ts';
 
 /** `from`: the request whose output this one reads. */
@@ -97,11 +96,6 @@ export class ServiceRestore {
   /** Sends a request without showing it as a step, even with --dry-run. */
   async ask(host: Member, request: WithoutState<RestoreRequest>): Promise<RestoreAnswer> {
     const said = await this.#executor.request(this.requestTo(host, request));
-    if (!said.succeeded && isEarlierRelease(said))
-      throw refused(
-        `${host.name} has an earlier release of koi, which replaces live files without asking`,
-        'finish the upgrade on all hosts, and run the command again: the files stay set aside until then',
-      );
     return answerFrom(host.name, said, RestoreAnswer);
   }
 

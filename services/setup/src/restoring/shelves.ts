@@ -19,7 +19,7 @@ export function newKeptEntry(state: string): string {
   }
 }
 
-/** Returns the shelves of a service, including those that earlier releases have created inside `kept`. */
+/** Returns the shelves of a service, including those in the layout of 0.2.0, which lie inside `kept`. */
 export function shelvesIn(state: string): readonly string[] {
   const inner = namesIn(`${state}/kept`).flatMap((name) => {
     if (/^other-directories-\w+$/.test(name)) return `kept/${name}`;

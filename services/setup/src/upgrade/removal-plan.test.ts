@@ -10,7 +10,7 @@ test('the plan of --finish has paths and sizes, and names what stays', (t) => {
     'a: removes 1.5 GB in /data',
     'a: keeps /data/log: koi does not know it',
   ]);
-  t.throws(() => describeRemoval(new Map([['a', { notes: [] }]])), { message: /earlier release/ });
+  t.throws(() => describeRemoval(new Map([['a', { notes: [] }]])), { message: /has not reported/ });
 });
 
 test('an adoption replaces no databases of another server', (t) => {

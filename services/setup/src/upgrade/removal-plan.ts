@@ -1,7 +1,6 @@
 // Describes what an upgrade removes on each host, and refuses an adoption that would replace other data. It is pure.
 import type { Removal, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { EARLIER_RELEASE } from '../own-host/earlier-release.ts';
 import { notesOf } from './upgrade-hosts.ts';
 
 type Answers = ReadonlyMap<string, UpgradeAnswer>;
@@ -25,8 +24,8 @@ function keptIn({ kept }: Removal): readonly string[] {
 
 function describeEach(answers: Answers, describe: (removal: Removal) => readonly string[]) {
   const described = [...answers].map(([name, { removal }]): [string, UpgradeAnswer] => {
-    // An earlier release reports no removal, and would empty the directories without checking them.
-    if (removal === undefined) throw refused(`${name} ${EARLIER_RELEASE}`);
+    if (removal === undefined)
+      throw refused(`${name} has not reported which files it would remove`);
     return [name, { notes: [...describe(removal)] }];
   });
   return notesOf(new Map(described));
@@ -34,7 +33,7 @@ function describeEach(answers: Answers, describe: (removal: Removal) => readonly
 
 /**
  * Returns sentences on which old files each host would remove and keep. `start` follows the hosts' names in each.
- * Throws if a host has not reported that, as with an earlier release.
+ * Throws if a host has not reported that.
  */
 export function describeRemoval(answers: Answers, start = ''): readonly string[] {
   return describeEach(answers, (removal) =>

@@ -16,7 +16,6 @@ function upgradeOfShop(stage: Stage): Upgrade {
 }
 
 const BOTH: UpgradeFacts = {
-  service: 'shop',
   services: [{ service: 'shop' }, { service: 'wiki' }],
 };
 
@@ -41,8 +40,8 @@ function choice(
 
 const WIKI = { service: 'wiki', isOneOfSeveral: true };
 
-test('the only service needs no name, also on hosts with 0.1.0', (t) => {
-  const answers = { a: { service: 'shop' }, b: { service: 'shop' } };
+test('the only service needs no name', (t) => {
+  const answers = { a: { services: [{ service: 'shop' }] } };
   t.deepEqual(choice(undefined, answers, ['shop']), { service: 'shop', isOneOfSeveral: false });
 });
 
@@ -51,13 +50,6 @@ test('of several services the command takes the named one, and never guesses', (
   t.deepEqual(choice('wiki', answers), WIKI);
   t.regex(`${choice(undefined, answers, [])}`, /several .*: shop, wiki\nname one with --service$/);
   t.regex(`${choice('blog', answers)}`, /no host has .* blog\nchoose one of: shop, wiki$/);
-});
-
-test('a host with 0.1.0 would upgrade its first service, so no other one is chosen', (t) => {
-  const earlier = { a: { service: 'shop' }, b: { service: 'shop' } };
-  t.regex(`${choice(undefined, earlier)}`, /several .*: shop, wiki/);
-  t.regex(`${choice('wiki', { ...earlier, a: BOTH })}`, /^b has an earlier release/);
-  t.like(choice('shop', earlier), { service: 'shop' });
 });
 
 test('the upgrade of one service must have ended on all its hosts before that of another', (t) => {

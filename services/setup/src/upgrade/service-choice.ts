@@ -4,7 +4,6 @@ import { commandOf, type Upgrade, type UpgradeFacts } from '@koi/lib/services/ma
 import { hasAgent } from '@koi/lib/settings/setting-digests';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
-import { EARLIER_RELEASE } from '../own-host/earlier-release.ts';
 import { furthestOf, hasEnded, type StoredUpgrades } from './upgrade-course.ts';
 
 /** What the command has learned of the hosts. */
@@ -20,25 +19,18 @@ export interface ChosenService {
   readonly isOneOfSeveral: boolean;
 }
 
-/** Returns the PostgreSQL services that a host can upgrade. */
-export function servicesIn({ services, service, pauseLimit }: UpgradeFacts) {
-  return services ?? (service === undefined ? [] : [{ service, pauseLimit }]);
-}
-
-/** Returns the PostgreSQL services that the runners have reported. A host that is away, or has 0.1.0, tells no more. */
+/** Returns the PostgreSQL services that the runners have reported, including those of hosts that are down. */
 function reportedIn(cluster: Cluster) {
   return groupsIn(cluster)
     .flatMap(({ runners }) => runners)
-    .flatMap(({ name: host, services }) =>
-      services
-        .filter(({ digests = '' }) => hasAgent(digests, 'postgresql'))
-        .map(({ name }) => ({ host, service: name })),
-    );
+    .flatMap(({ services }) => services)
+    .filter(({ digests = '' }) => hasAgent(digests, 'postgresql'))
+    .map(({ name }) => ({ service: name }));
 }
 
 /**
- * Returns the `named` service, or the cluster's only one. Throws if there is none or a choice, if a host would upgrade
- * another one, or if the upgrade of another one has not ended.
+ * Returns the `named` service, or the cluster's only one. Throws if there is none or a choice, or if
+ * the upgrade of another one has not ended.
  */
 export function chooseService(
   named: string | undefined,
@@ -48,7 +40,7 @@ export function chooseService(
   const reported = reportedIn(cluster);
   const last = furthestOf(hosts.stored);
   const running = last && !hasEnded(last, hosts.stored) ? last : undefined;
-  const all = [...[...hosts.facts.values()].flatMap(servicesIn), ...reported];
+  const all = [...[...hosts.facts.values()].flatMap(({ services }) => services), ...reported];
   const names = [
     ...new Set([...all, ...(running ? [running] : [])].map((one) => one.service)),
   ].sort();
@@ -68,14 +60,6 @@ export function chooseService(
       'name one with --service',
       ...(running ? [`the upgrade of ${running.service} has not finished`] : []),
     );
-  for (const { host } of reported.filter((one) => one.service === service)) {
-    const facts = hosts.facts.get(host);
-    if (facts?.services === undefined && (facts?.service ?? service) !== service)
-      throw refused(
-        `${host} ${EARLIER_RELEASE}`,
-        `that release can upgrade only ${facts?.service}`,
-      );
-  }
   if (last !== undefined && last.service !== service) requireEnd(last, hosts, isOneOfSeveral);
   return { service, isOneOfSeveral };
 }

@@ -121,7 +121,7 @@ export class UpgradeHosts {
     const watch = { ...duty, cluster: this.#clusterName };
     const failures = new Map<string, string>();
     const able = [...this.facts].filter(
-      ([name, { service }]) => service || this.#voters.includes(name),
+      ([name, { services }]) => services.length > 0 || this.#voters.includes(name),
     );
     await onAll(
       able.map(([name]) => name),
@@ -246,7 +246,7 @@ export class UpgradeHosts {
   /** Builds a step's request with the stage that the host is expected to have, and records the new stage in `facts`. */
   #stepRequest(name: string, step: UpgradeStep, upgrade: Upgrade): UpgradeRequest {
     const facts = this.facts.get(name);
-    this.facts.set(name, { ...facts, upgrade });
+    this.facts.set(name, { services: [], ...facts, upgrade });
     return { step, upgrade, expected: numberAndStageOf(facts?.upgrade) };
   }
 

@@ -13,7 +13,6 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { type DatabaseGroup, groupWith, isStrict } from './database-group.ts';
 import { describeRemoval } from './removal-plan.ts';
-import { servicesIn } from './service-choice.ts';
 import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
 
 /** The estimated duration of the steps besides the conversion of the schema. */
@@ -30,7 +29,7 @@ export interface Database {
 /** Returns what the hosts that have a service have told about it. */
 function copiesOf(service: string, { facts }: UpgradeHosts) {
   return [...facts].flatMap(([name, own]) =>
-    servicesIn(own).flatMap((one) => (one.service === service ? { ...one, name } : [])),
+    own.services.flatMap((one) => (one.service === service ? { ...one, name } : [])),
   );
 }
 

@@ -59,8 +59,6 @@ export interface Sketch {
   /** The hosts that run services. The witness w votes too. The first one is master. */
   readonly hosts: Readonly<Record<string, HostSketch>>;
   readonly isWitnessOff?: boolean;
-  /** The hosts whose release lacks the keys for failures. */
-  readonly earlier?: readonly string[];
   readonly maintenance?: boolean;
   /** The services of which the electors have stored a value. */
   readonly remembered?: readonly string[];

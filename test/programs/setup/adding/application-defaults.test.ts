@@ -87,20 +87,10 @@ test("a user's own choice wins, key by key", async (t) => {
   t.regex(moving.said, /if shop fails more than 3 times, koi also fails over db/);
 });
 
-for (const [doubt, sketch] of [
-  ['b has an earlier release', { earlier: ['b'] }],
-  ['w has an earlier release', { earlier: ['w'] }],
-  ['cannot log in to w', { isWitnessOff: true }],
-] as const) {
-  test(`the keys are not written: ${doubt}`, async (t) => {
-    const { shop, said } = await add(STACK, UNIT, { via: 'a' }, sketch);
-    t.deepEqual(shop, [70, undefined]);
-    t.regex(said, new RegExp(`once all hosts support these settings\n.*${doubt}`));
-    const typed = await add({}, `${UNIT} failed.restarts=1`, { via: 'a' }, sketch);
-    t.regex(typed.failure, new RegExp(`only if all hosts are known to support.*\n.*${doubt}`));
-    t.deepEqual(typed.world.moments.trace, []);
-  });
-}
+test('the keys are written although the witness is off', async (t) => {
+  const { shop } = await add(STACK, UNIT, { via: 'a' }, { isWitnessOff: true });
+  t.deepEqual(shop, [70, KEYS]);
+});
 
 test('a database that joins applications names the keys for those that lack them', async (t) => {
   const services = {
@@ -115,7 +105,7 @@ test('a database that joins applications names the keys for those that lack them
   t.regex(said, /shop does not wait for postgresql to start\..*READY: /s);
 });
 
-test('a service that an earlier release has begun or finished stays as it is', async (t) => {
+test('an existing service without the keys stays as it is', async (t) => {
   const services = { ...STACK, '50-shop': BARE };
   for (const ofB of [STACK, services]) {
     const hosts = { a: { services }, b: { services: ofB } };

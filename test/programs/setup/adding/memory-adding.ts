@@ -116,7 +116,6 @@ async function catalogOn(world: AddingWorld, name: string, agent: string): Promi
     ...(await catalogFor(agent)),
     services: host?.services ?? [],
     ...(host?.has.lacksAgent && { agent: undefined }),
-    ...(world.sketch.earlier?.includes(name) && { knowsFailureKeys: undefined }),
   };
 }
 

@@ -27,9 +27,8 @@ test('K6: a service gets the proposal of its first host, and what was typed', as
   );
 });
 
-test('K6: there is no key with same=none, or while a host has an earlier release', async (t) => {
+test('K6: there is no key with same=none', async (t) => {
   t.deepEqual(await add(`${APACHE} same=none`), { failure: '', same: undefined });
-  t.deepEqual(await add(APACHE, {}, { same: undefined }), { failure: '', same: undefined });
   t.regex((await add(`${APACHE} same=redmine`)).failure, /use same.packages=NAME/);
 });
 

@@ -58,6 +58,7 @@ export const memberFacts = remembering(
       ...files,
       hostname: name,
       setup: 'koi-setup',
+      version: '0.3.0',
       config,
       units,
       enabled: units,

@@ -1,8 +1,9 @@
 // What the shell lines of hosts/shell-lines.ts do to files, effect by effect. If a line changes, its twin here must.
 
 import { basename } from 'node:path';
+import { VERSION } from '@koi/lib/base/version';
 import { parseConfig } from '@koi/lib/config/config-file';
-import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { linesOfNote } from '../../../../services/setup/src/hosts/change-note.ts';
 import {
@@ -58,9 +59,6 @@ const watched = remembering(withWatchdog);
 
 const timed = remembering(withTimes);
 
-/** The text of PROGRAM on a host whose koi-setup lacks the newest hidden commands. */
-export const EARLIER_RELEASE = 'an earlier koi';
-
 const adapted = remembering((text: string, name: string) =>
   textForNode({ file: CONFIG_FILE, text, config: parseConfig(text, CONFIG_FILE, name) }, name),
 );
@@ -70,7 +68,7 @@ export const FILE_ACTIONS: Twins = {
     if (!machine.disk.has(PROGRAM)) throw refused('koi is not installed on this host');
   },
   install(shell) {
-    shell.effect('the installation', () => shell.machine.disk.store(PROGRAM, 'koi'));
+    shell.effect('the installation', () => shell.machine.disk.store(PROGRAM, VERSION));
   },
   'create-cluster'(shell, { nodes }) {
     const { disk, name } = shell.machine;
@@ -228,17 +226,13 @@ export const FILE_ACTIONS: Twins = {
   'remove-note'(shell) {
     shell.effect('removing the note', () => shell.machine.disk.remove(UNFINISHED));
   },
-  'check-times'({ machine }) {
-    if (machine.disk.read(PROGRAM) === EARLIER_RELEASE) throw misused('unknown command');
-  },
+  'check-times'() {},
   'write-times'(shell, { wanted }) {
     const { disk } = shell.machine;
     const { text } = timed(disk.read(CONFIG_FILE), wanted, CONFIG_FILE);
     shell.effect('writing the times', () => disk.store(CONFIG_FILE, text));
   },
-  'check-watchdog'({ machine }) {
-    if (machine.disk.read(PROGRAM) === EARLIER_RELEASE) throw misused('unknown command');
-  },
+  'check-watchdog'() {},
   'write-watchdog': (shell, { device }) => writeWatchdog(shell, device),
   'fit-watchdog': (shell) => writeWatchdog(shell, shell.machine.chooseWatchdog().chosen?.device),
   'write-electors'(shell, { list }) {

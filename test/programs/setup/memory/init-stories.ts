@@ -1,4 +1,5 @@
 // Interrupts `koi-setup init` at every moment.
+
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import test from 'ava';
 import { prepare as addHost } from '../../../../services/setup/src/commands/add-host.ts';
@@ -12,7 +13,7 @@ import { authorityKept, oneMajority, requireMembers, requireTimes } from './host
 import { quietSession } from './interruptions.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 import { executorOn } from './memory-executor.ts';
-import { SERVICES } from './memory-host.ts';
+import { PROGRAM, SERVICES } from './memory-host.ts';
 import { DATABASE, PASSWORD, putService } from './service-files.ts';
 import { clusterOf, findingsOf } from './story-runner.ts';
 
@@ -131,9 +132,18 @@ test('init, ports: a closed port ends it before any daemon starts, and it contin
   await initOn(executorOn(world));
 });
 
-test('init, ports: neither an earlier release nor a slow login passes for a firewall', async (t) => {
-  const earlier = async ({ name }: PortTrial) => failed('no', name === 'b' ? 2 : 1);
-  await t.notThrowsAsync(initOn(withTrial(blankHosts(''), earlier)));
+test('init and add-host refuse a new host with an old release, unless they replace it', async (t) => {
+  const message = /^koi on c is older than 0\.3\.0/;
+  const [blank, running] = [blankHosts(''), clusterOf({ voters: 'ab', runners: 'ab', blank: 'c' })];
+  for (const world of [blank, running]) world.host('c').disk.store(PROGRAM, '0.2.0');
+  await t.throwsAsync(init(executorOn(blank), quietSession(), ['a', 'b', 'c'], {}), { message });
+  await initOn(executorOn(blank));
+  const add = commandOn(executorOn(running), addHost);
+  await t.throwsAsync(add(quietSession(), ['c'], { via: 'a' }), { message });
+  await add(quietSession(), ['c'], { via: 'a', package: 'koi.deb' });
+});
+
+test('init, ports: a slow login does not pass for a firewall', async (t) => {
   const world = blankHosts('');
   const slow = async ({ name, limit = 0 }: PortTrial) => {
     if (name === 'b') await world.moments.sleep(10_000 + limit);

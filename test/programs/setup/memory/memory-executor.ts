@@ -135,6 +135,7 @@ function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
   return {
     hostname: name,
     setup: disk.has(PROGRAM) ? PROGRAM : '',
+    version: read(PROGRAM),
     config: read(CONFIG_FILE),
     trusted: read(TRUSTED),
     certificate: read(CERTIFICATE),

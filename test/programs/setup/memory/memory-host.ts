@@ -15,6 +15,7 @@ import { AUTHORITY, keyOf, letsVote } from './certificates.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { remembering } from './remembering.ts';
 
+/** The text of this file is the version of koi. */
 export const PROGRAM = '/usr/bin/koi-setup';
 export const TRUSTED = '/etc/koi/tls/ca.pem';
 export const CERTIFICATE = '/etc/koi/tls/host.pem';

@@ -16,7 +16,6 @@ import { prepare as removeHost } from '../../../../services/setup/src/commands/r
 import { prepare } from '../../../../services/setup/src/commands/set-times.ts';
 import { showStatus } from '../../../../services/setup/src/commands/show-status.ts';
 import { commandOn } from '../../../../services/setup/src/hosts/host-interpreter.ts';
-import { EARLIER_RELEASE } from './file-actions.ts';
 import { requireMembers, requireTimes, servicesUntouched } from './host-invariants.ts';
 import { KILL, quietSession } from './interruptions.ts';
 import { confirmDown, turnMaintenance } from './memory-admin.ts';
@@ -200,8 +199,8 @@ const REFUSALS: readonly Refusal[] = [
     before: (world) => append(world, 'c', 'timing: { demoteGrace: 5s }'),
   },
   {
-    says: /^c has an earlier release/,
-    before: (world) => world.host('c').disk.store(PROGRAM, EARLIER_RELEASE),
+    says: /^koi on c is older than 0\.3\.0/,
+    before: (world) => world.host('c').disk.store(PROGRAM, '0.2.0'),
   },
   {
     says: /^the elector list on c differs/,

@@ -1,5 +1,7 @@
 // Builds clusters in memory, types commands on them, and has the faults that interrupt those.
+
 import type { Duration } from '@koi/lib/base/time';
+import { VERSION } from '@koi/lib/base/version';
 import { Failure } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
@@ -70,7 +72,7 @@ export function clusterOf(layout: Layout, moments = new Moments()): MemoryCluste
     const certificate = certificateFor(name, voters.includes(name), 'first key');
     for (const [path, text] of Object.entries(AUTHORITY_FILES)) holder.disk.store(path, text);
     holder.disk.store(issuedFile(name), certificate);
-    host.disk.store(PROGRAM, 'koi');
+    host.disk.store(PROGRAM, VERSION);
     host.disk.store(CONFIG_FILE, clusterText(name, [...voters]));
     host.disk.store(TRUSTED, AUTHORITY);
     host.disk.store(CERTIFICATE, certificate);

@@ -10,7 +10,6 @@ import { prepare as addHost } from '../../../../services/setup/src/commands/add-
 import { prepare as setTimes } from '../../../../services/setup/src/commands/set-times.ts';
 import { prepare } from '../../../../services/setup/src/commands/set-watchdog.ts';
 import { commandOn } from '../../../../services/setup/src/hosts/host-interpreter.ts';
-import { EARLIER_RELEASE } from './file-actions.ts';
 import { servicesUntouched } from './host-invariants.ts';
 import { KILL, quietSession } from './interruptions.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
@@ -151,25 +150,14 @@ test('watchdog: it warns of a slow service before it asks, with times that are e
 
 test('watchdog: each refusal comes before any change, and has its remedy', async (t) => {
   const named = command(prepare, [], { device: DEVICE, yes: true });
-  const behindEarlierLeader: Command = async (world, session) => {
-    const executor = executorOn(world);
-    const cluster: typeof executor.cluster = async (host) => {
-      const view = await executor.cluster(host);
-      return (
-        view && { ...view, runners: view.runners.map((one) => ({ ...one, fenceHook: undefined })) }
-      );
-    };
-    await commandOn({ ...executor, cluster }, prepare)(session, [], { yes: true });
-  };
   const cases: readonly (readonly [(world: MemoryCluster) => unknown, Command, RegExp])[] = [
     [() => {}, command(prepare, [], {}), /needs --yes\n.*softdog.*will be reset$/s],
     [() => {}, command(prepare, [], { device: 'off' }), /must be softdog, or a path/],
     [() => {}, command(prepare, [], { dryRun: true }), /koi-setup write-watchdog softdog/],
-    [() => {}, behindEarlierLeader, /koi-elector on a, has an earlier release/],
     [
-      (world) => world.host('c').disk.store(PROGRAM, EARLIER_RELEASE),
+      (world) => world.host('c').disk.store(PROGRAM, '0.1.0'),
       ON,
-      /^error: c has an earlier release/,
+      /^error: koi on c is older .*\n.*upgrade to 0\.3\.0 first.*\n.*stop koi on all hosts/,
     ],
     [
       (world) => Object.assign(world.host('a'), { watchdogs: {} }),

@@ -2,9 +2,6 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { create } from '@bufbuild/protobuf';
-import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { CheckResult, Prevents } from '@koi/gen/koi/cluster/v1/service_pb';
 import { HANDED_BACK } from '@koi/lib/services/hand-back';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test, { type ExecutionContext } from 'ava';
@@ -130,7 +127,7 @@ test('status: it does not wait for a host that is off, and has 3 without a leade
   t.like(await t.throwsAsync(showStatus(usual, session, {})), { exitCode: 3 });
 });
 
-test('status: after an interrupted hand-back it is not READY, also on the witness', async (t) => {
+test('status: an interrupted hand-back is named, also on the witness', async (t) => {
   const [{ session, said }, world] = [workstation(t), clusterOf({ ...PAIR, typedOn: 'a' })];
   world.host('b').disk.store(HANDED_BACK, '');
   const handover = {
@@ -144,53 +141,15 @@ test('status: after an interrupted hand-back it is not READY, also on the witnes
   const services = [
     { name: 'db', agent: 'redis', isInstalled: false, note: { handover, stage: 'noted' } },
   ];
-  const serving = { ...executorOn(world), request: async () => printed({ services }) };
-  t.is(await showStatus(serving, session, {}), 0, 'koi has not stopped db yet');
-  said.splice(0);
-  const executor: typeof serving = {
-    ...serving,
-    async cluster(host) {
-      const view = await serving.cluster(host);
-      return view && { ...view, runners: view.runners.map((one) => ({ ...one, services: [] })) };
-    },
-  };
-  t.is(await showStatus(executor, session, {}), 1);
-  t.regex(
-    said.splice(0).join('\n'),
-    /^DOWN: koi no longer manages db,.*\n+warning: .*`koi-setup hand-back db`/,
-  );
+  const executor = { ...executorOn(world), request: async () => printed({ services }) };
+  await showStatus(executor, session, {});
+  t.regex(said.splice(0).join('\n'), /^warning: .*`koi-setup hand-back db`/m);
   const status = async () => printed({ elector: 'a' });
-  t.is(
-    await showStatus({ ...executor, status }, { ...session, options: { output: 'json' } }, {}),
-    1,
-  );
+  await showStatus({ ...executor, status }, { ...session, options: { output: 'json' } }, {});
   t.like(JSON.parse(said[0] ?? ''), {
     elector: 'a',
     unfinished: [{ command: 'koi-setup hand-back db', mayBeDown: ['db'] }],
   });
-});
-
-test('status: a master that fails its clients is not READY', async (t) => {
-  const [{ session, said }, world] = [workstation(t), clusterOf({ ...PAIR, typedOn: 'b' })];
-  const checks = [{ name: 'answers', result: CheckResult.FAILED, prevents: Prevents.SERVING }];
-  const runners = [{ name: 'b', services: [{ name: 'db', checks }] }];
-  const cluster = async () => create(ClusterSchema, { leader: 'a', master: 'b', runners });
-  t.is(await showStatus({ ...executorOn(world), cluster }, session, {}), 1);
-  t.regex(said.join(), /^DOWN: db on b fails the check answers/);
-});
-
-test('status: the verdict names a contained service that is down, once', async (t) => {
-  const [{ session, said }, world] = [workstation(t), clusterOf({ ...PAIR, typedOn: 'b' })];
-  const failed = { result: CheckResult.FAILED, prevents: Prevents.SERVING };
-  const checks = [{ ...failed, name: 'keeps-running', text: 'it keeps failing' }];
-  const runners = [{ name: 'b', services: [{ name: 'shop', checks }] }];
-  const cluster = async () => create(ClusterSchema, { leader: 'a', master: 'b', runners });
-  const status = async () => ({
-    ...printed({}),
-    out: 'DOWN: shop on b\nautomatic failover: READY',
-  });
-  t.is(await showStatus({ ...executorOn(world), cluster, status }, session, {}), 1);
-  t.is(said.join().trim(), 'DOWN: shop on b fails the check keeps-running: it keeps failing');
 });
 
 test('without a leader, only electors that are stopped are to be started', async (t) => {

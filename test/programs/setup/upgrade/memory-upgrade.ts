@@ -63,8 +63,8 @@ export class MemoryUpgrade implements Requester {
   async #describe(host: Host): Promise<ShellResult> {
     const found = this.#reach(host);
     if (found === undefined) return NO_CONNECTION;
-    const service = found.hasDatabase ? { service: SERVICE, pauseLimit: 60_000 } : {};
-    return printed({ ...service, upgrade: found.stored } satisfies UpgradeFacts);
+    const services = found.hasDatabase ? [{ service: SERVICE, pauseLimit: 60_000 }] : [];
+    return printed({ services, upgrade: found.stored } satisfies UpgradeFacts);
   }
 
   async #local(host: Host): Promise<ShellResult> {
