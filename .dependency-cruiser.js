@@ -152,6 +152,7 @@ const PURE_FILES = [
   'services/file-directories',
   'services/resource-clash',
   'services/service-description',
+  'settings/shipped-agents',
 ];
 
 const DATABASES = 'mysql|postgresql|redis|pgbouncer|files';

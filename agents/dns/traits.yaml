@@ -1,3 +1,8 @@
+# What koi has to know about this agent. The keys are described in guides/agents.md in the manual.
 # All hosts have the same key. Nothing keeps running on a standby, with any settings.
 names: { key-file: password }
 idle-standby: {}
+needs:
+  dig: { apt: bind9-dnsutils, dnf: bind-utils }
+  nsupdate: { apt: bind9-dnsutils, dnf: bind-utils }
+suspension: needless

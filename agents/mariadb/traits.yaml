@@ -1,3 +1,8 @@
-# Which settings need a restart of the service, and what their paths must lead to.
+# What koi has to know about this agent. The keys are described in guides/agents.md in the manual.
 restart: [port, configuration]
 names: { password-file: password, configuration: file }
+owns: { port: port }
+needs:
+  mariadb-backup: { apt: mariadb-backup, dnf: mariadb-backup }
+  openssl: { apt: openssl, dnf: openssl }
+suspension: frozen

@@ -1,3 +1,4 @@
-# Which settings need a restart of the service, and what their paths must lead to.
+# What koi has to know about this agent. The keys are described in guides/agents.md in the manual.
 restart: [configuration, program]
 names: { configuration: file }
+suspension: needless

@@ -1,4 +1,4 @@
-# Which settings need a restart of the service, what their paths must lead to, and what Redis cannot do.
+# What koi has to know about this agent. The keys are described in guides/agents.md in the manual.
 restart: [user, program, port, min-replicas-to-write, configuration]
 names: { password-file: password, configuration: file }
 refuses:
@@ -10,3 +10,5 @@ refuses:
     why: |
       Redis would count a read replica, which never takes over, so a failover could lose the writes. Remove one of the
       two settings
+owns: { port: port }
+suspension: demoted

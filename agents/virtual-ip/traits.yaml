@@ -1,5 +1,11 @@
+# What koi has to know about this agent. The keys are described in guides/agents.md in the manual.
 # Nothing keeps running on a standby, with any settings.
 idle-standby: {}
 names: { provider: file, environment-file: password }
 refuses:
   - { settings: [provider, bgp-sessions], why: either a provider or BGP routes the addresses }
+owns: { addresses: address }
+needs:
+  ip: { apt: iproute2, dnf: iproute }
+  perl: { apt: perl, dnf: perl }
+suspension: needless

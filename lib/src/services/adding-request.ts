@@ -1,6 +1,8 @@
 // The requests that `koi-setup add-service-step` carries out on its own host. Each request can be repeated, and may
 // come from another release.
+
 import * as v from 'valibot';
+import { Needs } from '../settings/agent-traits.ts';
 import { listOf, Names, Written } from './host-inventory.ts';
 
 function request<const Kind extends string, Fields extends v.ObjectEntries>(
@@ -35,6 +37,8 @@ const InventoryQuestion = request('inventory', {
   agent: v.string(),
   settings: Written,
   passwords: Names,
+  /** What the agent needs, since the host may lack a local agent so far. Absent: the host reads that itself. */
+  needs: v.optional(Needs),
   /** The settings of the PostgreSQL service that a pooler is for. */
   database: v.optional(Written),
 });

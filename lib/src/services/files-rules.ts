@@ -1,13 +1,12 @@
 // How a service of the agent `files` must fit to its host and to the other services.
+
 import { dirname } from 'node:path';
 import type { Config } from '../config/config.ts';
-import { isDatabase } from '../settings/databases.ts';
+import { hasRole } from '../settings/shipped-agents.ts';
 import { isWithin, tidyPath } from './file-directories.ts';
 
 export const NEEDS_CERTIFICATES =
   "the agent files needs the cluster's certificates in koi.yaml: see operation/certificates.md in the manual";
-
-const WITHOUT_FILES = ['files', 'virtual-ip', 'dns', 'pgbouncer'];
 
 /** Whether one directory is the other, or lies below it. */
 export function overlap(one: string, other: string): boolean {
@@ -29,12 +28,10 @@ export function objectionByConfig(path: string, { file, elector, runner, tls }: 
  * files comes after it, so that it has stopped before the last copy (R3). Undefined: it does not matter.
  */
 export function orderToFiles(agent: string, setting: (name: string) => string) {
-  if (WITHOUT_FILES.includes(agent)) return undefined;
+  if (hasRole(agent, 'files', 'address', 'pooler')) return undefined;
   const isMount =
-    agent === 'drbd' ||
-    setting('unit').endsWith('.mount') ||
-    setting('resource-agent').endsWith('/Filesystem');
-  return isMount || isDatabase(agent) ? 'before' : 'after';
+    setting('unit').endsWith('.mount') || setting('resource-agent').endsWith('/Filesystem');
+  return isMount || hasRole(agent, 'database', 'volume') ? 'before' : 'after';
 }
 
 /** Returns a warning if an application would still run during the last copy, or undefined. */

@@ -50,6 +50,8 @@ const HostService = v.object({
   agent: v.string(),
   /** Whether it is in the services directory. */
   isInstalled: v.boolean(),
+  /** Whether its agent's traits.yaml has the key `hand-back`. */
+  declaresUnits: v.optional(v.boolean()),
   /** Of a pooler: the service to which it sends its clients. */
   pooled: v.optional(v.string()),
   note: v.optional(v.object({ handover: Handover, stage: Stage })),

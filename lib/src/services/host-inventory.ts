@@ -1,6 +1,8 @@
 // The facts that a host reports to `add-service` about itself. They contain no secrets. The host may have another
 // release than the command, so each new key is optional.
+
 import * as v from 'valibot';
+import { Needs } from '../settings/agent-traits.ts';
 import { SETTING_TYPES } from '../settings/setting.ts';
 
 /** Returns the schema of a read-only array of such entries. */
@@ -36,6 +38,7 @@ const AgentFacts = v.object({
   settings: listOf(DescribedSetting),
   /** The settings that name a password file. */
   passwords: Names,
+  needs: v.optional(Needs),
   /** The key `status` of its example. */
   status: v.optional(v.unknown()),
 });

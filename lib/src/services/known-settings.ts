@@ -100,14 +100,21 @@ function validIn({
   timeouts = {},
   digests = '',
   onFailure,
+  inSuspension,
 }: FolderEntry) {
   if (place.kind !== 'directory' || objection !== undefined) return [];
   const { agent = '', variables = {}, restart = {}, isIdleStandby = false } = place.settings ?? {};
   const settings = { agent, variables, restart, isIdleStandby, digests, status, timeouts };
   const { isLocalAgent = false, shared: localActions = [] } = place.settings ?? {};
   const local = isLocalAgent && { isLocalAgent, localActions };
+  const suspension = inSuspension === 'replaced' ? 'frozen' : inSuspension;
   const valid: Valid = {
-    settings: { ...settings, ...local, ...(onFailure && { onFailure }) },
+    settings: {
+      ...settings,
+      ...local,
+      ...(onFailure && { onFailure }),
+      ...(suspension && { suspension }),
+    },
     prints: '',
   };
   return [[place.directory, valid] as const];

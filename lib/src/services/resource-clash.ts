@@ -24,7 +24,7 @@ export interface Resource {
   readonly shown: string;
   /** The key of koi-service.yaml that chooses it. Empty: none does. */
   readonly setting: string;
-  /** Whether two services that have it can work together, so that earlier releases may have run both. */
+  /** Whether two services that have it can work together, so that an existing pair may keep running. */
   readonly isShareable?: boolean;
   /** Whether this is the mount point of a mirrored disk, which is empty and immutable on a standby. */
   readonly isMirrored?: boolean;
@@ -53,7 +53,7 @@ function areSame(one: Resource, other: Resource): boolean {
   return one.id === other.id;
 }
 
-/** Whether earlier releases may have run both services in spite of this clash. */
+/** Whether both services can work in spite of this clash. */
 export function isShareable([own, other]: Clash): boolean {
   // The master has both directories, so only a takeover has failed.
   if (own.kind !== other.kind) return true;

@@ -11,13 +11,12 @@ import { objectionToServiceName } from '../base/name-pattern.ts';
 import { ACTIONS, type Action, COMMON_ACTIONS, EXTRA_ACTIONS } from '../base/service-action.ts';
 import { objectionsToPath, type PathStatusCache, whyNotExecutable } from '../config/path-safety.ts';
 import { scriptFlaw } from '../config/script-check.ts';
-import { SERVICE_FILE } from '../settings/service-file.ts';
+import { SERVICE_FILE, type ServiceSettings } from '../settings/service-file.ts';
 import { comparedFor } from './compared-units.ts';
 import type { KnownSettings, SettingsInForce } from './known-settings.ts';
 import { ABSENT, readFingerprint, withoutModes } from './script-fingerprint.ts';
 import type { ServiceDefinition } from './service-description.ts';
 import { actionsOf, type FolderEntry, scriptFile } from './service-place.ts';
-import { partInSuspension } from './suspending-agents.ts';
 
 const OBJECTIONS_SHOWN_MAX = 3;
 
@@ -25,6 +24,9 @@ const PRIORITY_FORM = 'a priority is one or two digits followed by a hyphen, as 
 
 /** The scripts that take a service down. Another host's promotion may have to wait for them. */
 const TAKEDOWN_SCRIPTS: readonly Action[] = ['demote', 'stop'];
+
+/** A user's script in the place of one of these may do anything, and does not expect a frozen server. */
+const CHANGES_OF_ROLE: readonly Action[] = ['promote', 'demote', 'stop'];
 
 interface AgentFiles {
   readonly files: readonly string[];
@@ -170,7 +172,7 @@ async function readDirectory(
   if (inForce && unsafe.objection === undefined) reading.settings.keep(path, inForce);
   const remark = inForce === undefined ? misnamedFile(path, own) : undefined;
   if (remark !== undefined) reading.problems.push(remark);
-  const inSuspension = settings && partInSuspension(settings, own);
+  const inSuspension = partInSuspension(inForce?.settings?.suspension, own);
   return {
     disabled,
     fingerprint: [...prints, inForce?.print, agent.print].join(' ').trimEnd(),
@@ -182,6 +184,15 @@ async function readDirectory(
     ...(inSuspension && { inSuspension }),
     ...unsafe,
   };
+}
+
+/** S1: returns a service's part in a suspension, given that of its agent and the file names in its own directory. */
+function partInSuspension(
+  ofAgent: ServiceSettings['suspension'],
+  own: ReadonlySet<string>,
+): ServiceDefinition['inSuspension'] {
+  if (!CHANGES_OF_ROLE.some((action) => own.has(action))) return ofAgent;
+  return ofAgent === 'frozen' ? 'replaced' : undefined;
 }
 
 /** Returns a warning about a file that was probably meant as the missing koi-service.yaml, or undefined. */

@@ -1,13 +1,19 @@
-// M17: lists the resources of a service with one of koi's agents. koi does not know what other scripts manage.
+// M17: lists the resources of a service: those that its agent's traits.yaml declares, and those that only code can
+// find, such as a data directory in a server's configuration. koi does not know what a user's own scripts manage.
 // The disk is asked one question at a time, so that one that hangs blocks only one of Node's threads.
+
 import { isIPv6, SocketAddress } from 'node:net';
 import { basename, join, resolve } from 'node:path';
 import { escapeControlCharacters } from '../base/escape-control-characters.ts';
-import { agentNameOf } from '../settings/agent-folders.ts';
+import { ConfigError } from '../config/config-error.ts';
+import { agentNameOf, shippedAgents } from '../settings/agent-folders.ts';
+import { type AgentTraits, type OwnedKind, readTraits } from '../settings/agent-traits.ts';
 import { SERVICE_FILE } from '../settings/service-file.ts';
 import { variableOf } from '../settings/setting.ts';
+import { isShipped, type ShippedAgent } from '../settings/shipped-agents.ts';
 import type { Resource } from './resource-clash.ts';
 import { DISK, type Disk, serverOptionsIn, valueIn } from './server-files.ts';
+import type { ScriptSettings } from './service-description.ts';
 import type { FolderEntry } from './service-place.ts';
 import { fullTimerName, fullUnitName } from './unit-name.ts';
 
@@ -94,7 +100,6 @@ async function ofPostgresql(settings: Settings) {
   const unit = `postgresql@${cluster.replace('/', '-')}`;
   return [
     ...(await atPath('data directory', 'data', data, disk)),
-    resource('port', 'port', text('port')),
     ...(await configurationAt(configuration, disk)),
     ...(isDebian && text('data') === '' ? await usualUnit(unit, settings) : []),
   ];
@@ -108,7 +113,6 @@ async function ofMysqlFamily(settings: Settings, unit: string) {
   const data = valueIn(await serverOptionsIn(file, disk), 'datadir') || usual;
   return [
     ...(await atPath('data directory', 'configuration', data, disk)),
-    resource('port', 'port', text('port')),
     ...(await configurationAt(file, disk)),
     ...(await usualUnit(unit, settings)),
   ];
@@ -126,7 +130,6 @@ async function ofRedis(settings: Settings) {
   // An included file may name another dump.
   const isCertain = valueIn(lines, 'include') === '';
   return [
-    resource('port', 'port', text('port')),
     ...(await configurationAt(file, disk)),
     ...(isCertain ? await atPath('data file', 'configuration', dump, disk) : []).map(shareable),
     ...(await usualUnit(program, settings)),
@@ -145,14 +148,6 @@ async function ofPgbouncer({ text, disk }: Settings) {
   ];
 }
 
-async function ofSystemdUnit({ list, disk }: Settings) {
-  const units: Resource[] = [];
-  for (const setting of ['unit', 'triggers', 'base-unit']) {
-    for (const name of list(setting)) units.push(await unitNamed(setting, name, disk));
-  }
-  return units;
-}
-
 /** Different name servers may have the same name, as for an internal and a public zone. */
 async function ofDns({ text }: Settings) {
   const name = text('name').toLowerCase().replace(/\.$/, '');
@@ -160,18 +155,10 @@ async function ofDns({ text }: Settings) {
   return [shareable(resource('DNS name', 'name', `${name} ${server} ${text('port')}`, name))];
 }
 
-async function ofFiles({ text, list, disk }: Settings) {
-  const directories: Resource[] = [];
-  for (const path of list('directory'))
-    directories.push(...(await atPath('data directory', 'directory', path, disk)));
-  return [...directories, resource('port', 'port', text('port'))];
-}
-
 /** A volume whose port is taken cannot connect, but its master may have mounted it. */
 async function ofDrbd({ text, disk }: Settings) {
   const mountPoints = await atPath('mount point', 'directory', text('directory'), disk);
   return [
-    ...(await atPath('device', 'device', text('device'), disk)),
     ...mountPoints.map((one) => ({ ...one, isMirrored: true })),
     resource('device', 'minor', `/dev/drbd${text('minor')}`),
     resource('volume', 'volume', text('volume')),
@@ -220,24 +207,67 @@ async function ofOcf({ text, list, disk }: Settings) {
   ];
 }
 
-const BY_AGENT: Readonly<Record<string, (settings: Settings) => Promise<readonly Resource[]>>> = {
+/** Finds the resources that traits.yaml cannot describe. */
+const UNDECLARED: Readonly<
+  Record<ShippedAgent, ((settings: Settings) => Promise<readonly Resource[]>) | undefined>
+> = {
   postgresql: ofPostgresql,
   mariadb: (settings) => ofMysqlFamily(settings, 'mariadb'),
   mysql: (settings) => ofMysqlFamily(settings, 'mysql'),
   redis: ofRedis,
   pgbouncer: ofPgbouncer,
-  'systemd-unit': ofSystemdUnit,
+  'systemd-unit': undefined,
   'systemd-timer': async ({ text, disk }) => [
     await unitNamed('unit', fullTimerName(text('unit')), disk),
   ],
-  'virtual-ip': async ({ text, list }) =>
-    list('addresses').map((one) => addressOf('addresses', one, text('interface'))),
+  'virtual-ip': undefined,
   dns: ofDns,
-  files: ofFiles,
+  files: undefined,
   drbd: ofDrbd,
   command: ofCommand,
   ocf: ofOcf,
 };
+
+/** The last valid value of `owns`, by the agent's directory. */
+const lastOwns = new Map<string, AgentTraits['owns']>();
+
+/**
+ * Reads what an agent owns. While its files have a mistake, the last valid value stays, so that a refused service does
+ * not start. The reading of the service's directory reports that mistake.
+ */
+async function ownsOf(settings: ScriptSettings): Promise<AgentTraits['owns']> {
+  const agent = agentNameOf(settings);
+  // The runner's record may name the directory of an installation that has been replaced since.
+  const folder = isShipped(agent) ? join(shippedAgents(), agent) : settings.agent;
+  const known = lastOwns.get(folder);
+  // The traits of a shipped agent change only together with this program.
+  if (known !== undefined && isShipped(agent)) return known;
+  try {
+    lastOwns.set(folder, (await readTraits(folder)).owns);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+  }
+  return lastOwns.get(folder) ?? {};
+}
+
+async function ownedBy(kind: OwnedKind, setting: string, value: string, { text, disk }: Settings) {
+  if (kind === 'port') return [resource(kind, setting, value)];
+  if (kind === 'address') return [addressOf(setting, value, text('interface'))];
+  if (kind === 'unit') return [await unitNamed(setting, value, disk)];
+  return await atPath(kind, setting, value, disk);
+}
+
+async function declaredIn(
+  owns: AgentTraits['owns'],
+  settings: Settings,
+): Promise<readonly Resource[]> {
+  const resources: Resource[] = [];
+  for (const [setting, kind] of Object.entries(owns)) {
+    for (const value of settings.list(setting))
+      resources.push(...(await ownedBy(kind, setting, value, settings)));
+  }
+  return resources;
+}
 
 /** Returns what a service manages, with the defaults of its settings. Its name comes first. */
 export async function resourcesOf(
@@ -245,10 +275,15 @@ export async function resourcesOf(
   disk = DISK,
 ): Promise<readonly Resource[]> {
   const own = resource('name', '', name);
-  if (place.kind !== 'directory' || place.settings === undefined) return [own];
+  if (place.kind !== 'directory' || !place.settings?.agent) return [own];
   const { directory, settings } = place;
   const text = (key: string) => settings.variables[variableOf({ name: key })] ?? '';
   const list = (key: string) => text(key).split('\n').filter(Boolean);
-  const find = BY_AGENT[agentNameOf(settings)];
-  return [own, ...((await find?.({ text, list, directory, disk })) ?? [])];
+  const values = { text, list, directory, disk };
+  const agent = agentNameOf(settings);
+  const found = (isShipped(agent) && (await UNDECLARED[agent]?.(values))) || [];
+  const all = [...(await declaredIn(await ownsOf(settings), values)), ...found];
+  // Only the first clash is reported, and one of data directories matters most.
+  const isData = ({ kind }: Resource) => kind === 'data directory';
+  return [own, ...all.filter(isData), ...all.filter((one) => !isData(one))];
 }

@@ -33,12 +33,12 @@ import {
 } from './agent-folders.ts';
 import { type AgentTraits, readTraits } from './agent-traits.ts';
 import { checkSetting } from './check-setting.ts';
-import { DATABASE_AGENTS } from './databases.ts';
 import { hashOfAgent, localActionsIn } from './local-agent.ts';
 import { readRanges } from './number-ranges.ts';
 import { sameSetting } from './same-setting.ts';
 import { notAChoice, valueSchema, variableOf } from './setting.ts';
 import { digestOf } from './setting-digests.ts';
+import { hasRole } from './shipped-agents.ts';
 import { defaultPostgresCluster, leavesClusterOpen } from './usual-cluster.ts';
 
 /** The name of this file in a service's directory. */
@@ -53,9 +53,6 @@ const ANSWERS_MAX = 1_000;
 /** The limit of `failed.restarts`. These restarts follow each other without a pause. */
 const RESTARTS_MAX = 100;
 
-/** The shipped agents whose services replicate their data. */
-const REPLICATING_AGENTS: readonly string[] = [...DATABASE_AGENTS, 'files', 'drbd'];
-
 export interface ServiceSettings {
   /** The directory of its agent; empty: the service uses only the scripts in its own directory. */
   readonly agent: string;
@@ -69,6 +66,8 @@ export interface ServiceSettings {
   readonly restart?: Readonly<Record<string, string>>;
   /** Whether nothing runs on a standby, so that the settings in `restart` need no restart there. */
   readonly isIdleStandby?: boolean;
+  /** S1: its agent's part in a suspension. Absent: it is unknown, as for every local agent. */
+  readonly suspension?: NonNullable<AgentTraits['suspension']>;
   /** Words `NAME=DIGEST` by which hosts compare their settings. */
   readonly digests?: string;
   readonly status: StatusRule;
@@ -173,6 +172,8 @@ export async function parseServiceFile(
     agent: agent?.folder ?? '',
     variables,
     ...(agent && traits && traitsOf(agent, traits, variables)),
+    // The protocol relies on what koi's own agents do in a suspension, so a local agent cannot claim a part.
+    ...(traits?.suspension && !place?.isLocal && { suspension: traits.suspension }),
     status,
     ...(Object.keys(onFailure).length > 0 && { onFailure }),
     ...sameIn(found),
@@ -217,7 +218,7 @@ function checkPolicy(
   policy: FailurePolicy,
   status: StatusRule,
 ): void {
-  if (!REPLICATING_AGENTS.includes(agent)) return;
+  if (!hasRole(agent, 'database', 'files', 'volume')) return;
   const text =
     `cannot be used with the agent ${agent}, ` +
     "because koi must compare the hosts' data after a failure: remove this key";

@@ -1,6 +1,8 @@
 // Makes and reads the words `NAME=DIGEST` by which a host reports a service's agent, and its settings that differ from
 // their defaults.
+
 import { createHash } from 'node:crypto';
+import { SHIPPED_AGENTS } from './shipped-agents.ts';
 
 /**
  * Returns a digest of a setting's value, so short that it reveals no password in a command line. The order of a list's
@@ -12,6 +14,13 @@ export function digestOf(text: string): string {
 
 export function hasAgent(digests: string, agent: string): boolean {
   return digests.startsWith(`agent=${digestOf(agent)}`);
+}
+
+/** Whether these are the digests of a service whose settings name systemd units. */
+export function namesUnits(digests: string): boolean {
+  return Object.entries(SHIPPED_AGENTS).some(
+    ([agent, { hasUnits }]) => hasUnits && hasAgent(digests, agent),
+  );
 }
 
 /** The agents of applications, each with the setting without which it runs nothing on a standby. */

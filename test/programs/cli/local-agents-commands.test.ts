@@ -58,10 +58,10 @@ test('an error in a local agent is shown with its line', async (t) => {
 
 test("a later release's key in traits.yaml is only a warning", async (t) => {
   const { host, admin } = hostWithAgent(t);
-  host.write('agents/redis', { 'traits.yaml': 'restart: []\nsuspension: { part: frozen }\n' });
+  host.write('agents/redis', { 'traits.yaml': 'restart: []\nlater-key: { part: frozen }\n' });
   const { exit, err } = await admin('check-config');
   t.is(exit, 0);
-  t.regex(err, /warning: .*traits\.yaml:2:1: suspension: is ignored/);
+  t.regex(err, /warning: .*traits\.yaml:2:1: later-key: is ignored/);
 });
 
 test('agents names scripts that cannot start, and files that others can change', async (t) => {

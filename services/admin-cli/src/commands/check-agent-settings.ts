@@ -1,5 +1,6 @@
 // Finds the settings that koi's agents would refuse when they start, for `koi-admin check-config`. koi-runner accepts
 // them, so that the service itself reports its failure, and the host's other services start.
+
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { fullTimerName, fullUnitName, isUnitOfType } from '@koi/lib/services/uni
 import { agentNameOf } from '@koi/lib/settings/agent-folders';
 import type { ServiceSettings } from '@koi/lib/settings/service-file';
 import { variableOf } from '@koi/lib/settings/setting';
+import { isShipped, type ShippedAgent } from '@koi/lib/settings/shipped-agents';
 
 interface Mistake {
   readonly setting: string;
@@ -131,15 +133,22 @@ function checkVirtualAddress({ list }: Values): readonly Mistake[] {
   );
 }
 
-const BY_AGENT: Readonly<
-  Record<string, (values: Values) => readonly Mistake[] | Promise<readonly Mistake[]>>
-> = {
+type Check = (values: Values) => readonly Mistake[] | Promise<readonly Mistake[]>;
+
+const CHECKS: Readonly<Record<ShippedAgent, Check | undefined>> = {
   'systemd-unit': checkUnit,
   'systemd-timer': checkTimer,
   drbd: checkDrbd,
   command: checkCommand,
   ocf: checkOcf,
   'virtual-ip': checkVirtualAddress,
+  postgresql: undefined,
+  mariadb: undefined,
+  mysql: undefined,
+  redis: undefined,
+  pgbouncer: undefined,
+  dns: undefined,
+  files: undefined,
 };
 
 /**
@@ -154,7 +163,8 @@ export async function checkAgentSettings(
 ): Promise<readonly ConfigProblem[]> {
   const text = (name: string) => settings.variables[variableOf({ name })] ?? '';
   const list = (name: string) => (text(name) === '' ? [] : text(name).split('\n'));
-  const mistakes = (await BY_AGENT[agentNameOf(settings)]?.({ text, list, host })) ?? [];
+  const agent = agentNameOf(settings);
+  const mistakes = (isShipped(agent) && (await CHECKS[agent]?.({ text, list, host }))) || [];
   if (mistakes.length === 0) return [];
   const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   return mistakes.flatMap(({ setting, index, text: cause, isMissing }) => {

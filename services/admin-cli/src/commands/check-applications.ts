@@ -2,8 +2,8 @@
 
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import { agentNameOf } from '@koi/lib/settings/agent-folders';
-import { DATABASE_AGENTS } from '@koi/lib/settings/databases';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { type AgentRole, hasRole } from '@koi/lib/settings/shipped-agents';
 
 const KEYS = 'failed: { restarts: 3, failover: false }';
 
@@ -13,10 +13,10 @@ const KEYS = 'failed: { restarts: 3, failover: false }';
  * that the user has chosen, and ends the first advice.
  */
 export function adviceOnApplications(group: readonly FolderEntry[]): readonly string[] {
-  const [database] = withAgents(group, DATABASE_AGENTS);
+  const [database] = withRole(group, 'database');
   if (database === undefined) return [];
-  const addresses = withAgents(group, ['virtual-ip', 'dns']);
-  return withAgents(group, ['systemd-unit', 'command']).flatMap((application) => {
+  const addresses = withRole(group, 'address');
+  return withRole(group, 'application').flatMap((application) => {
     const remedy = `Unless ${database.name} needs it, add \`${KEYS}\` to its ${SERVICE_FILE}`;
     const onKeys = `every failure of ${application.name} makes ${database.name} fail over. ${remedy}`;
     return [
@@ -43,9 +43,9 @@ function adviceOnOrder(
 }
 
 /** Returns the services that use one of these agents. */
-function withAgents(group: readonly FolderEntry[], agents: readonly string[]) {
+function withRole(group: readonly FolderEntry[], role: AgentRole) {
   return group.filter(
     ({ place }) =>
-      place.kind === 'directory' && place.settings && agents.includes(agentNameOf(place.settings)),
+      place.kind === 'directory' && place.settings && hasRole(agentNameOf(place.settings), role),
   );
 }

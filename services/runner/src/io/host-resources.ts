@@ -50,7 +50,7 @@ interface Group extends GroupAccess {
 /** Returns a cache key made of everything that determines a service's resources. */
 function keyOf(entry: FolderEntry): string {
   const { agent, variables } = (entry.place.kind === 'directory' && entry.place.settings) || {};
-  return JSON.stringify([pathOf(entry), agent, variables]);
+  return JSON.stringify([pathOf(entry), agent, variables, entry.digests]);
 }
 
 function supervisedIn(record: RunnerRecord | undefined): readonly Supervised[] {

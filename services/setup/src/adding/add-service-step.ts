@@ -13,7 +13,6 @@ import { runOrThrow } from '../own-host/local-programs.ts';
 import { installPackages } from '../own-host/package-installer.ts';
 import { tryPort } from '../own-host/port-trial.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
-import { filesInventory } from './files-inventory.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
 import {
@@ -36,9 +35,8 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       return JSON.stringify(await catalogOf(services, request.agent));
     case 'inventory':
       return JSON.stringify({
-        ...(await inventoryOf(services, request)),
+        ...(await inventoryOf(config, request)),
         same: await proposalHere(services, request),
-        ...(request.agent === 'files' && filesInventory(request.settings, config)),
       });
     case 'install':
       return void (await installPackages(request.packages, request.version));

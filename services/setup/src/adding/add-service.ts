@@ -1,6 +1,7 @@
 // `koi-setup add-service`: adds a service to all hosts that run services, and waits until it is protected.
 
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
@@ -167,7 +168,7 @@ async function printResult(
     ? 'maintenance is on'
     : (outage ?? whyNoFailover(seen) ?? difference);
   const standbys = targets.filter((host) => host.name !== master && canBeMaster(host, draft));
-  const place = draft.agent.name === 'pgbouncer' ? namesOf(targets) : master;
+  const place = hasRole(draft.agent.name, 'pooler') ? namesOf(targets) : master;
   const successors = place === master ? `, and ${namesOf(standbys)} can take over` : '';
   const runs = maintenance
     ? `${names.join(', ')} ${is} installed, and koi will start ${it} when you run \`koi-admin maintenance off\``

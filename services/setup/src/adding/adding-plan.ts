@@ -9,7 +9,9 @@ import { hiderOf } from '@koi/lib/services/check-secrets';
 import type { Written } from '@koi/lib/services/host-inventory';
 import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { supportFor } from '../agent-support.ts';
 import type { NewStandby } from '../configuration/configuration-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { agentStagingDirectory } from '../own-host/staging.ts';
@@ -22,15 +24,10 @@ import {
 } from './adding-survey.ts';
 import { failureOn } from './adding-waits.ts';
 import { type AddingStep, type FirstPrimary, requestStep } from './adding-work.ts';
-import { addressRecipe } from './address-recipe.ts';
 import { applicationRemarks } from './application-defaults.ts';
 import { secretsInText } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
-import { databaseRecipe } from './database-recipe.ts';
-import { dnsRecipe } from './dns-recipe.ts';
-import { filesRecipe } from './files-recipe.ts';
 import type { Obstacles } from './obstacles.ts';
-import { poolerRecipe } from './pooler-recipe.ts';
 import { withSameKey } from './same-draft.ts';
 import { pathOf, serviceTextOf } from './service-draft.ts';
 import {
@@ -41,11 +38,7 @@ import {
   type Situation,
   type Target,
 } from './service-recipe.ts';
-import { ADDRESS_AGENTS } from './start-order.ts';
 import { storageRemarks } from './storage-remarks.ts';
-import { timerRecipe } from './timer-recipe.ts';
-import { unitRecipe } from './unit-recipe.ts';
-import { volumeRecipe } from './volume-recipe.ts';
 
 /** A copy may take days. The wait ends much earlier if nothing happens. */
 const COPY_MAX: Duration = 7 * 86_400_000;
@@ -53,16 +46,6 @@ const READY_MAX: Duration = 120_000;
 
 /** The number of electors that a failover needs. With fewer, the loss of one leaves no majority. */
 const ELECTORS_MIN = 3;
-
-const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacles) => Recipe>> = {
-  pgbouncer: poolerRecipe,
-  'virtual-ip': addressRecipe,
-  dns: dnsRecipe,
-  files: filesRecipe,
-  drbd: volumeRecipe,
-  'systemd-unit': unitRecipe,
-  'systemd-timer': timerRecipe,
-};
 
 /** Steps in stages. Services that are added together have the same stages. */
 type Stages = readonly (readonly AddingStep[])[];
@@ -115,13 +98,10 @@ function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
     const { obstacle } = host.inventory;
     if (obstacle !== undefined) obstacles.add(refused(`on ${host.name}: ${obstacle}`), host);
   }
-  const kind = DATABASE_KINDS[name];
   // A host with an obstacle may be the one with the data.
-  if (kind !== undefined || name === 'files') obstacles.requireNone();
+  if (hasRole(name, 'database', 'files')) obstacles.requireNone();
   const recipe = obstacles.try(() =>
-    kind === undefined
-      ? (RECIPES[name] ?? usualRecipe)(situation, obstacles)
-      : databaseRecipe(situation, kind, obstacles),
+    (supportFor(name).recipe ?? usualRecipe)(situation, obstacles),
   );
   if (recipe === undefined) throw obstacles.failure();
   return recipe;
@@ -139,9 +119,7 @@ function requireStart({ draft, cluster, first, newcomers, recipe }: PlanContext)
     );
   }
   // The agent would take the first host's data for those of a stray server. An address, a name or a timer has no data.
-  const mayHaveData =
-    draft.existing === undefined &&
-    ![...ADDRESS_AGENTS, 'systemd-timer'].includes(draft.agent.name);
+  const mayHaveData = draft.existing === undefined && !hasRole(draft.agent.name, 'address', 'job');
   if (mayHaveData && first.inventory.remembered.includes(draft.name)) {
     throw refused(
       `koi still has records of the data of an earlier service named ${draft.name}`,

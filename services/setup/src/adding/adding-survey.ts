@@ -8,6 +8,7 @@ import { fullName } from '@koi/lib/base/host-names';
 import { serviceEntriesIn } from '@koi/lib/config/intended-differences';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { listIn, textIn } from '@koi/lib/services/host-inventory';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import {
@@ -67,7 +68,7 @@ function runnersOf({ members, absent }: Survey, cluster: Cluster): readonly Memb
 function getsService({ config: { runner } }: Member, { name, agent }: Draft): boolean {
   if (runner.mode !== 'passive') return !runner.differs.includes(name);
   const lacked = serviceEntriesIn(runner.differs).filter((entry) => !entry.includes('.'));
-  return !lacked.includes(name) && (lacked.length === 0 || agent.name === 'pgbouncer');
+  return !lacked.includes(name) && (lacked.length === 0 || hasRole(agent.name, 'pooler'));
 }
 
 /** Completes short host names in the SETTING=VALUE words, since users may leave out the domain. */
@@ -129,6 +130,7 @@ function questionFor({ agent, settings, others }: Draft): InventoryQuestion {
     kind: 'inventory',
     agent: agent.name,
     settings,
+    needs: agent.needs,
     passwords: passwordFilesOf({ agent, settings }),
     database: agent.name === 'pgbouncer' ? pooledService(settings, others).written : undefined,
   };

@@ -1,12 +1,13 @@
 // Judges whether a database's servers would answer at a virtual address, whichever of the two is added first.
+
 import { isIP, isIPv6 } from 'node:net';
 import { groupOption } from '@koi/lib/base/group-name';
 import { parseBoolean } from '@koi/lib/config/config-value';
 import { type FoundServer, listIn, type Written } from '@koi/lib/services/host-inventory';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { DATABASE_KINDS, type DatabaseKind } from './database-kinds.ts';
 import type { Draft } from './service-draft.ts';
-import { ADDRESS_AGENTS } from './start-order.ts';
 
 /** A database server on one host, which clients may need to reach at a virtual address. */
 export interface Listener {
@@ -70,7 +71,7 @@ export function requireListeners(
   const neighbours = others
     .filter((one) => one.group === group)
     .map(({ written }) => `${written['agent']}`);
-  const agents = [agent.name, ...neighbours].filter((name) => !ADDRESS_AGENTS.includes(name));
+  const agents = [agent.name, ...neighbours].filter((name) => !hasRole(name, 'address'));
   if (
     parseBoolean(`${address['foreign-listener']}`) ||
     !agents.every((name) => name in DATABASE_KINDS)

@@ -1,7 +1,9 @@
 // Decides the keys that keep an application's failure from its database (F1, F2), and explains the choice in the plan.
+
 import { parseBoolean } from '@koi/lib/config/config-value';
 import type { Written } from '@koi/lib/services/host-inventory';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { type Draft, HOW_TO_CHANGE } from './service-draft.ts';
 import { namesOf } from './service-recipe.ts';
 import { type GroupMember, rolesIn, startsAfter } from './start-order.ts';
@@ -32,7 +34,7 @@ export function withFailureKeys(draft: Draft): Draft {
   const { agent, settings, existing } = draft;
   if (existing !== undefined) return draft;
   const { own, applications } = rolesWith(draft);
-  if (agent.name !== 'systemd-timer' && !applications.includes(own)) return draft;
+  if (!hasRole(agent.name, 'job') && !applications.includes(own)) return draft;
   return { ...draft, settings: { ...settings, failed: { ...USUAL_KEYS, ...failedIn(settings) } } };
 }
 

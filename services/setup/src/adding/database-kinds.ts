@@ -31,8 +31,6 @@ export interface DatabaseKind {
   readonly guide: string;
   /** Returns the packages to install, the server's first. `isVersioned`: that package's name decides the version. */
   packages(wanted: Wanted): { readonly names: readonly string[]; readonly isVersioned?: boolean };
-  /** Further programs that the agent needs. Each has a package of its name. */
-  readonly tools?: readonly string[];
   /** The servers among which the setting `program` chooses. */
   readonly programs?: readonly string[];
   /** The processes of other cluster managers. */
@@ -102,7 +100,9 @@ function jdbc(driver: string): DatabaseKind['connection'] {
 }
 
 /** The shipped databases, by the names of their agents. */
-export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
+export const DATABASE_KINDS: Readonly<
+  Record<DatabaseAgent, DatabaseKind> & Record<string, DatabaseKind>
+> = {
   postgresql: {
     title: 'PostgreSQL',
     oldest: '15',
@@ -132,7 +132,6 @@ export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
     oldest: '10.11',
     guide: 'guides/mysql.md',
     packages: () => ({ names: ['mariadb-server'] }),
-    tools: ['mariadb-backup', 'openssl'],
     createsData: ['mariadb-install-db', '--user=mysql'],
     allAddresses: 'bind-address = *',
     connection: jdbc('mariadb'),
@@ -166,4 +165,4 @@ export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
     opening: 'open-redis',
     connection: ({ address, port }) => `redis://${inUrl(address, port)}`,
   },
-} satisfies Record<DatabaseAgent, DatabaseKind>;
+};

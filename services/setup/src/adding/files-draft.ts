@@ -1,4 +1,5 @@
 // Names a new service of the agent `files`, and refuses its settings before any host reads the directories.
+
 import { basename } from 'node:path';
 import {
   objectionToDirectory,
@@ -7,6 +8,7 @@ import {
 } from '@koi/lib/services/file-directories';
 import { overlap } from '@koi/lib/services/files-rules';
 import { type InstalledService, listIn, type Written } from '@koi/lib/services/host-inventory';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 
 function directoriesOf({ written }: InstalledService): readonly string[] {
@@ -32,7 +34,7 @@ export function requireFilesSettings(typed: Written, others: readonly InstalledS
     const objection = objectionToDirectory(path, paths.slice(0, index));
     if (objection !== undefined) throw misused(`directory: ${path} ${objection}`);
     const owner = others
-      .filter(({ written }) => written['agent'] === 'files' || written['agent'] === 'drbd')
+      .filter(({ written }) => hasRole(written['agent'], 'files', 'volume'))
       .find(({ written }) => listIn(written, 'directory').some((other) => overlap(path, other)));
     if (owner !== undefined)
       throw refused(

@@ -39,7 +39,6 @@ export function filesInventory(settings: Written, config: Config): AgentInventor
       obstacle: `rsync ${version} is too old: install ${OLDEST_RSYNC} or later, for example in /usr/local/bin`,
     };
   return {
-    packages: version === undefined ? ['rsync'] : [],
     directories: {
       missing: paths.filter((path) => !existsSync(path)),
       ...sizeOf(...paths.map(rawOf)),

@@ -1,21 +1,13 @@
 // Answers the two questions of `add-service` about this host. It changes nothing.
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fromJsonString } from '@bufbuild/protobuf';
 import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import { groupOfFolder } from '@koi/lib/base/group-name';
+import type { Config } from '@koi/lib/config/config';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
-import {
-  type AgentFacts,
-  type AgentInventory,
-  type Catalog,
-  type Inventory,
-  listIn,
-  textIn,
-  type Written,
-} from '@koi/lib/services/host-inventory';
+import type { AgentFacts, Catalog, Inventory, Written } from '@koi/lib/services/host-inventory';
 import { digestOfPassword } from '@koi/lib/services/inventory-request';
 import { parseName } from '@koi/lib/services/service-entry';
 import { readAgent } from '@koi/lib/settings/agent-file';
@@ -25,15 +17,13 @@ import { readRanges } from '@koi/lib/settings/number-ranges';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { configFailure } from '@koi/lib/terminal/config-choice';
 import { parseDocument } from 'yaml';
+import { supportFor } from '../agent-support.ts';
 import { guardedText } from '../configuration/guarded-file.ts';
-import { accountOf, findProgram, tryProgram } from '../own-host/local-programs.ts';
+import { tryProgram } from '../own-host/local-programs.ts';
+import { missingPackages } from '../own-host/needed-packages.ts';
 import { installerHere, unfinishedPackages } from '../own-host/package-installer.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
-import { DATABASE_KINDS } from './database-kinds.ts';
-import { providerObstacle } from './provider-inventory.ts';
-import { databaseInventory, listeningPorts, poolerInventory } from './server-inventory.ts';
-import { timerFindings } from './timer-takeover.ts';
-import { unitFindings } from './unit-inventory.ts';
+import { listeningPorts } from './server-inventory.ts';
 
 /**
  * Parses the text of a koi-service.yaml, with all scalars as strings. Invalid YAML gives an empty object: a mistake in
@@ -46,13 +36,14 @@ export function parseWrittenSettings(text: string): Written {
 
 async function agentFactsOf({ name, folder }: AgentPlace): Promise<AgentFacts> {
   const { settings, example } = await readAgent(folder);
-  const { names } = await readTraits(folder, settings);
+  const { names, needs } = await readTraits(folder, settings);
   const ranges = await readRanges(folder, settings);
   return {
     name,
     folder,
     settings: settings.map((setting) => ({ ...setting, range: ranges.get(setting.name) })),
     passwords: Object.keys(names).filter((setting) => names[setting] === 'password'),
+    needs,
     status: parseWrittenSettings(example)['status'],
   };
 }
@@ -78,63 +69,6 @@ export async function catalogOf(directory: string, wanted: string): Promise<Cata
   return { agents: places.map(({ name }) => name), agent, services, knowsFailureKeys: true };
 }
 
-/** Returns this host's network interfaces, and what it lacks for a virtual address. */
-function addressFindings({ settings }: InventoryQuestion): AgentInventory {
-  const addresses = networkInterfaces();
-  // `networkInterfaces` omits the interfaces without an address.
-  const all = existsSync('/sys/class/net') ? readdirSync('/sys/class/net') : [];
-  const names = new Set([...Object.keys(addresses), ...all]);
-  const networksOf = (name: string) => addresses[name]?.flatMap(({ cidr }) => cidr ?? []) ?? [];
-  const isApt = installerHere() === 'apt-get';
-  return {
-    obstacle: providerObstacle(textIn(settings, 'provider')),
-    interfaces: Object.fromEntries([...names].map((name) => [name, networksOf(name)])),
-    packages: [
-      ...(findProgram('ip') ? [] : [isApt ? 'iproute2' : 'iproute']),
-      ...(findProgram('perl') ? [] : ['perl']),
-    ],
-  };
-}
-
-function dnsFindings(): AgentInventory {
-  if (findProgram('dig') && findProgram('nsupdate')) return {};
-  return { packages: [installerHere() === 'apt-get' ? 'bind9-dnsutils' : 'bind-utils'] };
-}
-
-function commandFindings({ settings }: InventoryQuestion): AgentInventory {
-  const [program = ''] = listIn(settings, 'command');
-  const user = textIn(settings, 'user');
-  // A relative path starts at the working directory.
-  const isRelative = /^[^/].*\//.test(program);
-  if (program !== '' && !isRelative && findProgram(program) === undefined) {
-    const remedy = program.includes(' ')
-      ? 'give each argument as a separate command='
-      : 'install it';
-    return { obstacle: `the program ${program} was not found: ${remedy}` };
-  }
-  const isKnown = user === '' || accountOf('passwd', user) !== undefined;
-  return isKnown ? {} : { obstacle: `the user ${user} does not exist: create it` };
-}
-
-function ocfFindings({ settings }: InventoryQuestion): AgentInventory {
-  const top = '/usr/lib/ocf/resource.d';
-  const name = textIn(settings, 'resource-agent');
-  if (existsSync(join(top, name))) return {};
-  const isPackaged = name.startsWith('heartbeat/') && !existsSync(join(top, 'heartbeat'));
-  return isPackaged
-    ? { packages: ['resource-agents'] }
-    : { obstacle: `there is no resource agent ${name} in ${top}` };
-}
-
-const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => AgentInventory>> = {
-  'virtual-ip': addressFindings,
-  dns: dnsFindings,
-  'systemd-unit': unitFindings,
-  'systemd-timer': timerFindings,
-  command: commandFindings,
-  ocf: ocfFindings,
-};
-
 /** Returns the names of the services for which the local runner's bulletin has values. */
 function rememberedServices(): readonly string[] {
   // It prints one line for each daemon that answers.
@@ -145,21 +79,16 @@ function rememberedServices(): readonly string[] {
     .flatMap((standing) => standing?.bulletin?.values.map(({ service }) => service) ?? []);
 }
 
-async function agentInventoryOf(directory: string, question: InventoryQuestion) {
-  const kind = DATABASE_KINDS[question.agent];
-  if (kind !== undefined) return await databaseInventory(directory, question, kind);
-  if (question.agent === 'pgbouncer') return await poolerInventory(directory, question);
-  return FINDERS[question.agent]?.(question);
-}
-
 /**
  * Returns what this host has for a new service: its package manager, used ports, digests of its password files, and the
- * findings for the agent, such as servers. `directory`: the services directory.
+ * findings for the agent, such as servers.
  */
-export async function inventoryOf(
-  directory: string,
-  question: InventoryQuestion,
-): Promise<Inventory> {
+export async function inventoryOf(config: Config, question: InventoryQuestion): Promise<Inventory> {
+  const found = await supportFor(question.agent).inventory?.(question, config);
+  const needs =
+    question.needs ??
+    (await catalogOf(config.runner.servicesDirectory, question.agent)).agent?.needs;
+  const missing = missingPackages(needs ?? {});
   const passwords = question.passwords.flatMap((file) => {
     const digest = digestOfPassword(guardedText(file));
     return digest === undefined ? [] : [[file, digest]];
@@ -170,6 +99,7 @@ export async function inventoryOf(
     remembered: rememberedServices(),
     ports: listeningPorts(),
     passwords: Object.fromEntries(passwords),
-    ...(await agentInventoryOf(directory, question)),
+    ...found,
+    packages: [...new Set([...missing, ...(found?.packages ?? [])])],
   };
 }

@@ -125,7 +125,7 @@ async function foundFor(
 export async function databaseInventory(
   directory: string,
   { agent, settings }: InventoryQuestion,
-  { programs, tools = [], managers = [] }: DatabaseKind,
+  { programs, managers = [] }: DatabaseKind,
 ): Promise<AgentInventory> {
   const drafted = await draftedService(directory, agent, settings);
   const withSetting = (name: string, value: string) => ({
@@ -148,7 +148,6 @@ export async function databaseInventory(
     ...found,
     servers:
       (service && found?.servers?.map((server) => withStartEnvironment(service, server))) ?? [],
-    packages: tools.filter((tool) => findProgram(tool) === undefined),
     manager: runningAmong(managers),
   };
 }

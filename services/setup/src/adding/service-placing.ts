@@ -1,4 +1,5 @@
 // Checks a new service next to this host's services directory, and moves it in. The other services are not touched.
+
 import { chmodSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
@@ -9,6 +10,7 @@ import { objectionByOthers } from '@koi/lib/services/service-clashes';
 import { readLoneService } from '@koi/lib/services/services-folder';
 import { agentFoldersOf } from '@koi/lib/settings/agent-folders';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { configFile } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
@@ -16,9 +18,6 @@ import { claimDirectory, removeClaimed } from '../own-host/claimed-directory.ts'
 import { tryProgram } from '../own-host/local-programs.ts';
 import { secretsInText } from './check-privacy.ts';
 import { hasPassword, makePassword } from './new-password.ts';
-
-/** These agents have no data to check, but their dry run refuses a container or a job that koi could not control. */
-const ALWAYS_TRIED = ['command', 'systemd-unit', 'systemd-timer'];
 
 /**
  * Creates a directory and its parents with mode 755: koi-runner reads only what no other user can change, and a
@@ -83,7 +82,8 @@ export function checkService(
     const entry = await readLoneService(join(stage, path), agentFoldersOf(services), []);
     const clash = entry && (await objectionByOthers(entry, services));
     if (clash !== undefined) throw refused(clash);
-    if (data === 'unasked' && !ALWAYS_TRIED.includes(request.agent)) return;
+    // Applications and jobs have no data to check, but their dry run refuses what koi could not control.
+    if (data === 'unasked' && !hasRole(request.agent, 'application', 'job')) return;
     const group = groupOfFolder(dirname(path));
     const trial = admin(
       'try',

@@ -3,31 +3,27 @@
 
 import { orderToFiles } from '@koi/lib/services/files-rules';
 import { type InstalledService, textIn, type Written } from '@koi/lib/services/host-inventory';
-import { DATABASE_AGENTS } from '@koi/lib/settings/databases';
+import { type AgentRole, hasRole } from '@koi/lib/settings/shipped-agents';
 
 const USUAL_PRIORITY = 50;
 const PRIORITY_STEP = 10;
 const FILES_STEP = 5;
 const PRIORITY_MAX = 99;
 
-/** These agents lead clients to the master. */
-export const ADDRESS_AGENTS: readonly string[] = ['virtual-ip', 'dns'];
-
-/** Next to a database, a service of these agents counts as its application. */
-const APPLICATION_AGENTS: readonly string[] = ['systemd-unit', 'command'];
-
 export type GroupMember = Pick<InstalledService, 'name' | 'priority' | 'written'>;
+
+function withRole(group: readonly GroupMember[], ...roles: readonly AgentRole[]) {
+  return group.filter(({ written }) => hasRole(written['agent'], ...roles));
+}
 
 /**
  * Splits the services of one group into databases, addresses and applications. A group without a database has no
  * applications.
  */
 export function rolesIn(group: readonly GroupMember[]) {
-  const having = (agents: readonly string[]) =>
-    group.filter(({ written }) => agents.includes(textIn(written, 'agent')));
-  const databases = having(DATABASE_AGENTS);
-  const applications = databases.length === 0 ? [] : having(APPLICATION_AGENTS);
-  return { databases, addresses: having(ADDRESS_AGENTS), applications };
+  const databases = withRole(group, 'database');
+  const applications = databases.length === 0 ? [] : withRole(group, 'application');
+  return { databases, addresses: withRole(group, 'address'), applications };
 }
 
 function prioritiesOf(services: readonly GroupMember[]): readonly number[] {
@@ -53,7 +49,6 @@ function addressPriority(neighbours: readonly GroupMember[]): number {
 
 /** Whether a service with these settings has to start before the `files` of its group, or after them. */
 export function orderOf(written: Written) {
-  if (written['agent'] === 'drbd') return 'before';
   return orderToFiles(textIn(written, 'agent'), (name) => textIn(written, name));
 }
 
@@ -77,15 +72,13 @@ export function usualPriority(
   group: readonly GroupMember[],
   settings: Written = {},
 ): number | undefined {
-  if (agent === 'pgbouncer') return undefined;
+  if (hasRole(agent, 'pooler')) return undefined;
   // A job may need any other service, and none needs a timer.
-  if (agent === 'systemd-timer') return PRIORITY_MAX;
-  const volumes = group.filter(({ written }) => written['agent'] === 'drbd');
-  const neighbours = group.filter(
-    (one) => one.written['agent'] !== 'systemd-timer' && !volumes.includes(one),
-  );
+  if (hasRole(agent, 'job')) return PRIORITY_MAX;
+  const volumes = withRole(group, 'volume');
+  const neighbours = group.filter(({ written }) => !hasRole(written['agent'], 'job', 'volume'));
   // Any other service may keep its files on a volume.
-  if (agent === 'drbd')
+  if (hasRole(agent, 'volume'))
     return Math.max(0, Math.min(USUAL_PRIORITY, ...prioritiesOf(neighbours)) - PRIORITY_STEP);
   const earliest = Math.min(PRIORITY_MAX, Math.max(-1, ...prioritiesOf(volumes)) + 1);
   return Math.max(earliest, priorityWithoutVolumes(agent, neighbours, settings));
@@ -96,9 +89,9 @@ function priorityWithoutVolumes(
   neighbours: readonly GroupMember[],
   settings: Written,
 ): number {
-  if (ADDRESS_AGENTS.includes(agent)) return addressPriority(neighbours);
-  if (agent === 'files') return filesPriority(neighbours);
-  const files = prioritiesOf(neighbours.filter(({ written }) => written['agent'] === 'files'));
+  if (hasRole(agent, 'address')) return addressPriority(neighbours);
+  if (hasRole(agent, 'files')) return filesPriority(neighbours);
+  const files = prioritiesOf(withRole(neighbours, 'files'));
   const usual = priorityWithoutFiles(agent, neighbours);
   return orderOf({ ...settings, agent }) === 'before'
     ? Math.max(0, Math.min(usual, Math.min(...files) - 1))
@@ -108,7 +101,7 @@ function priorityWithoutVolumes(
 function priorityWithoutFiles(agent: string, neighbours: readonly GroupMember[]): number {
   const { databases, addresses } = rolesIn(neighbours);
   // This leaves room for an address that is added later.
-  if (APPLICATION_AGENTS.includes(agent) && databases.length > 0)
+  if (hasRole(agent, 'application') && databases.length > 0)
     return after([after(prioritiesOf(databases)), ...prioritiesOf(addresses)]);
   const before = prioritiesOf(addresses).map((priority) => priority - PRIORITY_STEP);
   return Math.max(0, Math.min(USUAL_PRIORITY, ...before));

@@ -1,11 +1,13 @@
 // Tells the user which parts of an application do not follow the master with its units, and the command for each.
+
 import { basename } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import { quotePath } from '@koi/lib/base/quote-path';
 import { isWithin, tidyPath } from '@koi/lib/services/file-directories';
 import { listIn, textIn, type UnitLeftover } from '@koi/lib/services/host-inventory';
 import { fullTimerName, fullUnitName } from '@koi/lib/services/unit-name';
-import { type Draft, withAgent } from './service-draft.ts';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
+import type { Draft } from './service-draft.ts';
 import type { Situation } from './service-recipe.ts';
 import type { Several } from './several-units.ts';
 
@@ -55,9 +57,9 @@ function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, gr
 
 /** Returns a sentence and a command for those directories that overlap with none of a `files` service. */
 function directoryAdvice(found: readonly string[], { name, group, others, agent }: Draft) {
-  const copied = [...withAgent(others, 'files'), ...withAgent(others, 'drbd')].flatMap(
-    ({ written }) => listIn(written, 'directory').map(tidyPath),
-  );
+  const copied = others
+    .filter(({ written }) => hasRole(written['agent'], 'files', 'volume'))
+    .flatMap(({ written }) => listIn(written, 'directory').map(tidyPath));
   const left = [...new Set(found)]
     .filter((path) => !found.some((other) => other !== path && isWithin(path, other)))
     .filter((path) => !copied.some((other) => isWithin(path, other) || isWithin(other, path)));

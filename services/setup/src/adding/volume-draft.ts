@@ -1,4 +1,5 @@
 // Names a new service of the agent `drbd`, chooses its two hosts, and refuses its settings before a host is examined.
+
 import { basename } from 'node:path';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import { objectionToDirectory } from '@koi/lib/services/file-directories';
@@ -9,6 +10,7 @@ import {
   listIn,
   type Written,
 } from '@koi/lib/services/host-inventory';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { placeIn } from '../volumes/standby-steps.ts';
 import { missingSetting } from './typed-settings.ts';
@@ -48,7 +50,7 @@ export function requireVolumeSettings(
   for (const { name, written } of others) {
     if (written['agent'] === 'drbd' && written['device'] === device)
       throw refused(`the service ${name} already uses the device ${device}`, 'name another device');
-    const isCopied = written['agent'] === 'drbd' || written['agent'] === 'files';
+    const isCopied = hasRole(written['agent'], 'files', 'volume');
     if (isCopied && listIn(written, 'directory').some((other) => overlap(directory, other)))
       throw refused(
         `${directory} overlaps with a directory of the service ${name}`,

@@ -5,7 +5,8 @@ import { X509Certificate } from 'node:crypto';
 import { certifiedNames } from '@koi/lib/base/identity';
 import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import { hostOf } from '@koi/lib/config/config-address';
-import { hasAgent } from '@koi/lib/settings/setting-digests';
+import { namesUnits } from '@koi/lib/settings/setting-digests';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
@@ -389,17 +390,13 @@ async function findServices(
     );
   const hasUnits = (cluster === undefined ? [] : groupsIn(cluster))
     .flatMap(({ runners }) => runners.flatMap(({ services }) => services))
-    .some(
-      ({ digests = '' }) => hasAgent(digests, 'systemd-unit') || hasAgent(digests, 'systemd-timer'),
-    );
+    .some(({ digests = '' }) => namesUnits(digests));
   const tree = hasUnits || without.length > 0 ? await executor.download(model) : {};
   const units = unitsIn(tree, [...present.runner.differs, ...without]);
   if (without.length === 0)
     return { ...(await surveyCopy(executor, host, present, source)), without, units };
   // A host that never becomes master has no use for the master's addresses.
-  const addresses = [...agentsIn(tree)].filter(
-    ([, agent]) => agent === 'virtual-ip' || agent === 'dns',
-  );
+  const addresses = [...agentsIn(tree)].filter(([, agent]) => hasRole(agent, 'address'));
   const lacked = [...new Set([...without, ...addresses.map(([service]) => service)])];
   const differs = [...present.runner.differs, ...lacked];
   const config = { ...present, runner: { ...present.runner, mode: 'passive' as const, differs } };

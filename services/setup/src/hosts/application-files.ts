@@ -17,7 +17,7 @@ import { decodeManifest, type Manifest, shownPath } from '@koi/lib/installation/
 import { howToDrop, type Scope } from '@koi/lib/installation/scope';
 import { isOfUnits } from '@koi/lib/installation/unit-scope';
 import { isWithin } from '@koi/lib/services/file-directories';
-import { hasAgent } from '@koi/lib/settings/setting-digests';
+import { namesUnits } from '@koi/lib/settings/setting-digests';
 import * as v from 'valibot';
 import { changesOf, describePart, partsOf } from './copy-plan.ts';
 import { entryIn, type Route, routeOf } from './copy-route.ts';
@@ -56,8 +56,7 @@ export function hasComparedFiles({
 }: {
   readonly digests?: string | undefined;
 }): boolean {
-  const hasUnits = ['systemd-unit', 'systemd-timer'].some((agent) => hasAgent(digests, agent));
-  return hasUnits || /(^| )same=/.test(digests);
+  return namesUnits(digests) || /(^| )same=/.test(digests);
 }
 
 export function scopesOn(executor: Requester, host: Host): Promise<Scopes> {

@@ -1,7 +1,7 @@
 // Reports how much data each host had when an elector last heard it, as the difference to the host with the most.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { compareServiceData, isServiceData } from '@koi/lib/protocol/service-data';
-import { databaseOf } from '@koi/lib/settings/databases';
+import { shippedFactsOf } from '@koi/lib/settings/shipped-agents';
 import { groupsIn } from './cluster-survey.ts';
 
 /**
@@ -23,7 +23,7 @@ export function describeData(
       compareServiceData(other.data, one.data),
     );
     if (best === undefined) return [];
-    const unit = databaseOf(agents.get(service) ?? '')?.positionUnit;
+    const unit = shippedFactsOf(agents.get(service))?.positionUnit;
     const line = ({ host, age }: typeof best, amount: string) =>
       `${service} on ${host} had ${amount} when it last reported, ${age} s ago`;
     return [

@@ -20,6 +20,7 @@ import type { Executor, Step } from '../hosts/host-work.ts';
 import type { ServiceCopy } from '../hosts/service-copy.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
+import { needsOfShipped, packagesFor } from '../own-host/needed-packages.ts';
 import { joiningVolumeSteps } from './member-volumes.ts';
 import { NO_OFFER, offerFor, type PackageOffer } from './package-offer.ts';
 
@@ -78,7 +79,7 @@ async function databasesOf(executor: Executor, { master, services }: Model) {
       const { key, version, isPgdg = false } = server;
       const packages = [
         ...kind.packages({ installer, key, version, isPgdg }).names,
-        ...(kind.tools ?? []),
+        ...packagesFor(await needsOfShipped(agent), installer),
       ];
       found.push({ agent, settings, key, packages });
     }

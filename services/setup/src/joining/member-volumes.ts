@@ -1,4 +1,5 @@
 // What `add-host` and `remove-host` have to do about the volumes whose setting `hosts` names the host.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { type InstalledService, listIn } from '@koi/lib/services/host-inventory';
@@ -11,6 +12,7 @@ import type { Step } from '../hosts/host-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import { askVolume, volumeStep } from '../hosts/volume-request.ts';
+import { needsOfShipped, packagesFor } from '../own-host/needed-packages.ts';
 import {
   labelStep,
   mountPointStep,
@@ -87,9 +89,9 @@ export async function joiningVolumeSteps(
     checks.push(volumeStep(host, { kind: 'check', ...subject, bytes }, title));
     changes.push(mountPointStep(host, subject), labelStep(host, subject, bytes));
   }
-  return checks.length === 0
-    ? []
-    : [...checks, toolsStep(host, ['drbd-utils', 'psmisc', 'e2fsprogs']), ...changes];
+  if (checks.length === 0) return [];
+  const packages = packagesFor(await needsOfShipped('drbd'), 'apt-get');
+  return [...checks, toolsStep(host, packages), ...changes];
 }
 
 /**

@@ -10,13 +10,19 @@ import type { Findings } from '@koi/lib/services/hand-back';
 import { commandOf } from '@koi/lib/services/major-upgrade';
 import { ReleaseAnswer, type ReleaseRequest } from '@koi/lib/services/server-release';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { askAgent } from '../configuration/agent-step.ts';
 import { passwordOf, typedSettings } from '../configuration/copied-services.ts';
 import { askProgram, ownerOf } from '../own-host/agent-program.ts';
 import { storedUpgrade } from '../own-host/postgresql-service.ts';
 import { changeAsRoot } from './root-files.ts';
-import type { LeavingService, Release } from './service-release.ts';
+import {
+  type DepartureFacts,
+  describeRestart,
+  type LeavingService,
+  type Release,
+} from './service-release.ts';
 import {
   enableUnit,
   namesFile,
@@ -83,15 +89,27 @@ function guardedPassword(service: CopiedService): string | undefined {
 
 /** Hands a database or a pooler on this host back to systemd. */
 export class DatabaseRelease implements Release {
+  readonly runsOn: Release['runsOn'];
   readonly #agent: Agent;
 
   constructor(agent: Agent) {
     this.#agent = agent;
+    this.runsOn = hasRole(agent, 'pooler') ? 'everywhere' : 'kept-standbys';
+  }
+
+  describe(departure: DepartureFacts): readonly string[] {
+    const { primary, standbys, keepsStandbys } = departure;
+    if (this.runsOn === 'everywhere')
+      return [`each pooler restarts under systemd, and always sends its clients to ${primary}`];
+    const ofStandbys = keepsStandbys
+      ? `the standbys on ${standbys} keep replicating, but commits do not wait for them`
+      : `the standbys on ${standbys} are stopped, and keep their data. To keep them replicating, use --keep-standbys`;
+    return [describeRestart(departure), ...(standbys === '' ? [] : [ofStandbys])];
   }
 
   async inspect(leaver: LeavingService): Promise<Findings> {
     const service = await this.#serviceOf(leaver);
-    const runs = leaver.role !== 'parked' || this.#agent === 'pgbouncer';
+    const runs = leaver.role !== 'parked' || this.runsOn === 'everywhere';
     requireNoUpgrade(service);
     if (runs && !WATCH_THEIR_FILES.includes(this.#agent)) await tryFiles(service);
     const { places, settings, namedFile, ...answer } = await this.#ask('inspect', leaver);

@@ -213,3 +213,15 @@ test('a timer leaves koi too, and is never started on a standby', (t) => {
   ]);
   t.true(stepsOf(choice).some(({ title }) => title === 'leaves db stopped on b'));
 });
+
+test('the service of a local agent leaves only if the agent declares units, or it has a note', (t) => {
+  const plain = { ...DB, agent: 'local/flag' };
+  t.like(choose({ a: [plain], b: [plain] }), { departures: [], staying: [{ name: 'db' }] });
+  const declared = [{ ...plain, declaresUnits: true }];
+  t.deepEqual(choose({ a: declared, b: declared }).departures.flatMap(describeDeparture), [
+    'db: restarts on a under systemd. Clients have to reconnect',
+    'db: nothing runs on b',
+  ]);
+  const withdrawn = noted(false).map((one) => ({ ...one, agent: plain.agent }));
+  t.like(choose({ a: withdrawn, b: withdrawn, onA: STOPPED }).departures[0], { isDecided: true });
+});

@@ -1,5 +1,6 @@
 // Decides which services leave koi, and on which host each stays active. It goes by what the hosts have now, so the
 // same command continues after an interruption.
+
 import { type Cluster, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import {
   CheckResult,
@@ -8,23 +9,26 @@ import {
   ServiceState,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import { HANDED_BACK, type Handover, type HostService } from '@koi/lib/services/hand-back';
-import { DATABASE_AGENTS, isDatabase } from '@koi/lib/settings/databases';
+import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
+import { isDatabase } from '@koi/lib/settings/databases';
+import { type AgentRole, hasRole, shippedFactsOf } from '@koi/lib/settings/shipped-agents';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { supportFor } from '../agent-support.ts';
 import { groupsIn } from '../hosts/cluster-survey.ts';
+import { DECLARED } from './declared-release.ts';
+import type { Release } from './service-release.ts';
 
-/** The agents whose services can leave koi, in the order of their start. */
-export const AGENTS = [
-  'drbd',
-  'virtual-ip',
-  ...DATABASE_AGENTS,
-  'systemd-unit',
-  'pgbouncer',
-  'dns',
-  'files',
-  'systemd-timer',
-] as const;
-
-export type LeavingAgent = (typeof AGENTS)[number];
+/** The order in which systemd gets the services. */
+const START_ORDER: Readonly<Record<AgentRole, number>> = {
+  volume: 1,
+  address: 2,
+  database: 3,
+  application: 4,
+  other: 4,
+  pooler: 5,
+  files: 6,
+  job: 7,
+};
 
 /** If one of these checks does not pass, a restart of Redis could lose its data. */
 const DISK_CHECKS = ['saves', 'finds-its-files'];
@@ -43,7 +47,7 @@ export interface HandBackSituation {
 
 /** The remaining work for one service. */
 export interface Departure {
-  readonly agent: LeavingAgent;
+  readonly agent: string;
   readonly handover: Handover;
   /**
    * Whether the service has left the primary's services directory, so that no other host can become the primary any
@@ -68,9 +72,22 @@ export interface DepartureChoice {
 /** A service as one host has it. */
 type Copy = HostService & { readonly host: string };
 
-/** Returns the agent's name if its services can be handed back to systemd, otherwise undefined. */
-export function leavingAgentOf(agent: string): LeavingAgent | undefined {
-  return AGENTS.find((one) => one === agent);
+/** Whether koi knows how systemd can run a service. A note shows that, even after the service has been removed. */
+export function canLeave({
+  agent,
+  declaresUnits,
+  note,
+}: Omit<HostService, 'name' | 'isInstalled'>): boolean {
+  return supportFor(agent).release !== undefined || declaresUnits === true || note !== undefined;
+}
+
+/** Returns the hand-back for the agent of a service that can leave. */
+export function releaseOf({ agent }: { readonly agent: string }): Release {
+  return supportFor(agent).release ?? DECLARED;
+}
+
+function rankOf({ agent }: Departure): number {
+  return START_ORDER[shippedFactsOf(agent)?.role ?? 'other'];
 }
 
 /**
@@ -100,8 +117,8 @@ export function chooseDepartures(situation: HandBackSituation): DepartureChoice 
   const all = [...hosts].flatMap(([host, services]) => services.map((one) => ({ ...one, host })));
   const byName = Map.groupBy(all, ({ name }) => name);
   requireKnown(names, byName);
-  const isWanted = ({ name, agent }: HostService) =>
-    (names.length === 0 || names.includes(name)) && leavingAgentOf(agent) !== undefined;
+  const isWanted = (one: HostService) =>
+    (names.length === 0 || names.includes(one.name)) && canLeave(one);
   const wanted = [...byName.values()].filter((copies) => copies.some(isWanted));
   const open = wanted.filter((copies) => !isFinished(copies));
   const staying = [...byName.values()]
@@ -113,7 +130,7 @@ export function chooseDepartures(situation: HandBackSituation): DepartureChoice 
   requireVolumesTogether(open.flat(), staying, cluster);
   const departures = open
     .map((copies) => departureOf(copies, situation))
-    .toSorted((one, other) => AGENTS.indexOf(one.agent) - AGENTS.indexOf(other.agent));
+    .toSorted((one, other) => rankOf(one) - rankOf(other));
   const finished = wanted.filter(isFinished).flatMap(([copy]) => copy?.name ?? []);
   return { departures, finished, staying, hasMaintenance: cluster.maintenance && isBegun };
 }
@@ -126,12 +143,15 @@ function requireKnown(names: readonly string[], byName: ReadonlyMap<string, read
       const known = [...byName.keys()].join(', ') || 'none';
       throw refused(`no host has a service named ${name}`, `the services are: ${known}`);
     }
-    if (leavingAgentOf(copy.agent) !== undefined) continue;
+    if (byName.get(name)?.some(canLeave)) continue;
     const kind = copy.agent === '' ? 'has its own scripts' : `uses the agent ${copy.agent}`;
     throw refused(
       `${name} ${kind}, so koi does not know how to run it under systemd`,
       'write a systemd unit for it, remove the service with `koi-setup ' +
         'copy-services --delete`, and start the unit on one host',
+      ...(copy.agent.startsWith(LOCAL_PREFIX)
+        ? ["or add the key `hand-back` to the agent's traits.yaml"]
+        : []),
     );
   }
 }
@@ -189,8 +209,8 @@ function requireVolumesTogether(
   cluster: Cluster,
 ): void {
   const isPair = (volume: HostService, unit: HostService) =>
-    volume.agent === 'drbd' &&
-    ['systemd-unit', 'systemd-timer'].includes(unit.agent) &&
+    hasRole(volume.agent, 'volume') &&
+    (shippedFactsOf(unit.agent)?.hasUnits || unit.declaresUnits) &&
     groupOf(volume.name, cluster)?.group === groupOf(unit.name, cluster)?.group;
   for (const one of leaving.filter(({ isInstalled }) => isInstalled)) {
     const others = staying
@@ -239,8 +259,8 @@ export function isSameHandover(one: Handover, other: Handover): boolean {
   return (['primary', 'epoch', 'keepsStandbys'] as const).every((key) => one[key] === other[key]);
 }
 
-function commonAgent(copies: readonly Copy[]): LeavingAgent {
-  const agent = leavingAgentOf(copies[0]?.agent ?? '');
+function commonAgent(copies: readonly Copy[]): string {
+  const agent = copies[0]?.agent;
   if (agent !== undefined && copies.every((one) => one.agent === agent)) return agent;
   throw refused(
     `the hosts use different agents for ${copies[0]?.name}`,

@@ -9,6 +9,15 @@ function stateOf({ cluster, host, service }: LeavingService): string {
 }
 
 export const FILES: Release = {
+  runsOn: 'nowhere',
+  describe: ({ primary }) => [
+    `the files stay on all hosts, but are no longer copied. The ones on ${primary} are up to date`,
+  ],
+  describeStaying: (service) =>
+    `risk: koi still manages ${service}. If its master changes, ` +
+    'koi sets aside any files that are written on the old master',
+  riskToOthers:
+    'risk: an application that koi still manages will see outdated files after a failover or switchover',
   inspect: () => ({ units: [], places: {}, settings: {} }),
   release(leaver) {
     const state = stateOf(leaver);

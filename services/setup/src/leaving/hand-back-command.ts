@@ -16,7 +16,7 @@ import { asideRisks } from '../hosts/files-services.ts';
 import type { Requester } from '../hosts/host-request.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
-import { chooseDepartures, type DepartureChoice } from './departure-choice.ts';
+import { chooseDepartures, type DepartureChoice, releaseOf } from './departure-choice.ts';
 import { describeGuardedJobs } from './guarded-jobs.ts';
 import { HandBackInterpreter } from './hand-back-interpreter.ts';
 import { departuresByHost, describeDeparture, describeStaying, stepsOf } from './hand-back-plan.ts';
@@ -68,16 +68,9 @@ export async function handBack(
     ...notes,
     ...departures.flatMap(({ handover }) => asideRisks(seen.cluster, handover.service)),
     'risk: after the hand-back, no other host will take over if one of these services fails',
-    ...(staying.length > 0 && departures.some(({ agent }) => agent === 'files')
-      ? [
-          'risk: an application that koi still manages will see outdated files after a failover or switchover',
-        ]
-      : []),
-    ...(staying.length > 0 && departures.some(({ agent }) => agent === 'drbd')
-      ? [
-          "risk: a service that koi still manages will not find the volume's files after a failover or switchover",
-        ]
-      : []),
+    ...new Set(
+      staying.length === 0 ? [] : departures.flatMap((one) => releaseOf(one).riskToOthers ?? []),
+    ),
     ...staying.map(describeStaying),
   ]);
   if (!options.yes && !options.dryRun)

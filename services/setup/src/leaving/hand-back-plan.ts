@@ -7,7 +7,7 @@
 import type { HandBackRequest, HostService } from '@koi/lib/services/hand-back';
 import { isDatabase } from '@koi/lib/settings/databases';
 import type { StepOf } from '../hosts/setup-steps.ts';
-import type { Departure, DepartureChoice } from './departure-choice.ts';
+import { type Departure, type DepartureChoice, releaseOf } from './departure-choice.ts';
 
 export type HandBackWork =
   /** It is repeated while the host answers that something is missing. */
@@ -74,7 +74,7 @@ export function stepsOf({ departures, hasMaintenance }: DepartureChoice): readon
   const needsMaintenance = departures.some(({ installed }) => installed.length > 0);
   const shares = (hostsOf: (departure: Departure) => readonly string[]) =>
     departuresByHost(departures, hostsOf);
-  const isPooler = ({ agent }: Departure) => agent === 'pgbouncer';
+  const isPooler = (one: Departure) => releaseOf(one).runsOn === 'everywhere';
   return [
     ...shares(({ unreleased }) => unreleased).map(noteStep),
     ...(needsMaintenance ? [maintenance(true)] : []),
@@ -124,10 +124,14 @@ function releaseStep(share: HostDepartures): Step {
 }
 
 /** Whether systemd starts anything for the service on this host. */
-function runsOn(host: string, { agent, handover }: Departure): boolean {
-  if (agent === 'dns' || agent === 'files') return false;
-  if (host === handover.primary || agent === 'pgbouncer') return true;
-  return handover.keepsStandbys && !['virtual-ip', 'systemd-timer', 'drbd'].includes(agent);
+function runsOn(host: string, departure: Departure): boolean {
+  const { primary, keepsStandbys } = departure.handover;
+  return {
+    nowhere: false,
+    primary: host === primary,
+    'kept-standbys': host === primary || keepsStandbys,
+    everywhere: true,
+  }[releaseOf(departure).runsOn];
 }
 
 function forgetStep({ handover: { service } }: Departure): Step {
@@ -166,60 +170,18 @@ function awaitFollowerStep(share: HostDepartures): Step {
 
 /** Returns sentences for the user on what the hand-back does to one service on its primary and its standbys. */
 export function describeDeparture(departure: Departure): readonly string[] {
-  const { agent, handover } = departure;
-  const { service, primary, hosts, keepsStandbys } = handover;
-  const others = standbysAmong(hosts, departure).join(', ');
-  if (agent === 'pgbouncer')
-    return [
-      `${service}: each pooler restarts under systemd, and always sends its clients to ${primary}`,
-    ];
-  if (agent === 'virtual-ip')
-    return [
-      `${service}: the addresses stay on ${primary}, where a new systemd unit adds them at each boot`,
-    ];
-  if (agent === 'dns') return [`${service}: the name stays on ${primary}, and no longer moves`];
-  if (agent === 'files')
-    return [
-      `${service}: the files stay on all hosts, but are no longer copied. The ones on ${primary} are up to date`,
-    ];
-  if (agent === 'drbd')
-    return [
-      `${service}: koi removes DRBD's metadata on ${primary}, and adds a line to /etc/fstab to mount the device there`,
-      `${service}: the copy on the other host stays as it is, and is no longer updated`,
-    ];
-  if (agent === 'systemd-timer')
-    return [
-      `${service}: the timer is enabled on ${primary}, and keeps its schedule`,
-      ...(others === '' ? [] : [`${service}: it stays disabled on ${others}`]),
-    ];
-  const restart = `${service}: restarts on ${primary} under systemd. Clients have to reconnect`;
-  if (others === '') return [restart];
-  if (agent === 'systemd-unit')
-    return [
-      restart,
-      `${service}: ${keepsStandbys ? 'only its base-unit, if any,' : 'nothing'} runs on ${others}`,
-    ];
-  return [
-    restart,
-    keepsStandbys
-      ? `${service}: the standbys on ${others} keep replicating, but commits do not wait for them`
-      : `${service}: the standbys on ${others} are stopped, and keep their data. ` +
-        'To keep them replicating, use --keep-standbys',
-  ];
+  const { handover } = departure;
+  const standbys = standbysAmong(handover.hosts, departure).join(', ');
+  return releaseOf(departure)
+    .describe({ ...handover, standbys })
+    .map((sentence) => `${handover.service}: ${sentence}`);
 }
 
 /** Returns a warning for the user about a service that is not handed back, and stays with koi. */
-export function describeStaying({ name, agent }: HostService): string {
-  if (agent === 'virtual-ip' || agent === 'dns')
-    return (
-      `risk: koi still manages ${name}, and moves it with its master, ` +
-      'even away from a server that was handed back'
-    );
-  if (agent === 'files')
-    return (
-      `risk: koi still manages ${name}. If its master changes, ` +
-      'koi sets aside any files that are written on the old master'
-    );
-  if (agent === 'drbd') return `koi still manages ${name}, and mounts it only on its master`;
-  return `koi still manages ${name}, which stops when you uninstall koi`;
+export function describeStaying(service: HostService): string {
+  const { name } = service;
+  return (
+    releaseOf(service).describeStaying?.(name) ??
+    `koi still manages ${name}, which stops when you uninstall koi`
+  );
 }

@@ -14,8 +14,10 @@ import {
   type HostService,
 } from '@koi/lib/services/hand-back';
 import { agentFoldersOf, agentNameOf } from '@koi/lib/settings/agent-folders';
+import { type AgentTraits, readTraits } from '@koi/lib/settings/agent-traits';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { variableOf } from '@koi/lib/settings/setting';
+import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
@@ -23,30 +25,12 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { guardedJobs } from '../own-host/master-only-jobs.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
-import { DatabaseRelease } from './database-release.ts';
-import { isSameHandover, type LeavingAgent, leavingAgentOf } from './departure-choice.ts';
-import { DNS } from './dns-release.ts';
-import { FILES } from './files-release.ts';
-import type { LeavingService, Release } from './service-release.ts';
-import { SYSTEMD_TIMER } from './timer-release.ts';
-import { SYSTEMD_UNIT, VIRTUAL_IP } from './unit-release.ts';
-import { VOLUME } from './volume-release.ts';
+import { canLeave, isSameHandover, releaseOf } from './departure-choice.ts';
+import type { LeavingService } from './service-release.ts';
 
-const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
-  'virtual-ip': VIRTUAL_IP,
-  dns: DNS,
-  files: FILES,
-  drbd: VOLUME,
-  postgresql: new DatabaseRelease('postgresql'),
-  mariadb: new DatabaseRelease('mariadb'),
-  mysql: new DatabaseRelease('mysql'),
-  redis: new DatabaseRelease('redis'),
-  'systemd-unit': SYSTEMD_UNIT,
-  'systemd-timer': SYSTEMD_TIMER,
-  pgbouncer: new DatabaseRelease('pgbouncer'),
+type Settings = Pick<HandBackNote, 'agent' | 'variables'> & {
+  readonly declared?: AgentTraits['hand-back'];
 };
-
-type Settings = Pick<HandBackNote, 'agent' | 'variables'>;
 type Answer = Partial<HandBackAnswer>;
 
 /**
@@ -154,7 +138,9 @@ async function settingsIn(entry: string, { runner }: Config): Promise<Settings> 
       throw configFailure(file, error);
     },
   );
-  return { agent: agentNameOf(settings), variables: { ...settings.variables } };
+  const declared =
+    settings.agent === '' ? undefined : (await readTraits(settings.agent))['hand-back'];
+  return { agent: agentNameOf(settings), variables: { ...settings.variables }, declared };
 }
 
 /**
@@ -172,25 +158,20 @@ async function listServices(config: Config): Promise<HostService[]> {
   const describe = async (name: string): Promise<HostService> => {
     const entry = entries.get(name);
     const note = presentNote(name, entry !== undefined);
-    const settings = entry === undefined ? note : await settingsIn(entry, config);
+    const settings: Settings | undefined =
+      entry === undefined ? note : await settingsIn(entry, config);
     return {
       name,
       agent: settings?.agent ?? '',
       isInstalled: entry !== undefined,
-      ...(settings?.agent === 'pgbouncer' && {
-        pooled: settings.variables[variableOf({ name: 'service' })],
+      ...(settings?.declared && { declaresUnits: true }),
+      ...(hasRole(settings?.agent, 'pooler') && {
+        pooled: settings?.variables[variableOf({ name: 'service' })],
       }),
       ...(note && { note: { handover: note.handover, stage: note.stage } }),
     };
   };
   return await Promise.all([...names].map(describe));
-}
-
-function releaseOf({ agent }: Settings): Release {
-  const known = leavingAgentOf(agent);
-  if (known === undefined)
-    throw refused(`a service with the agent ${agent} cannot be handed back to systemd`);
-  return RELEASES[known];
 }
 
 function leaverOf(
@@ -205,7 +186,9 @@ function leaverOf(
     role: handover.primary === config.name ? 'primary' : standby,
     record: `/run/koi-${config.cluster}-${config.name}-${handover.service}`,
     otherUnits: allNotes()
-      .filter((note) => note.handover.service !== handover.service && note.agent !== 'virtual-ip')
+      .filter(
+        (note) => note.handover.service !== handover.service && !hasRole(note.agent, 'address'),
+      )
       .flatMap(({ findings }) => findings.units),
     variables,
     setting: (name) => variables[variableOf({ name })] ?? '',
@@ -225,9 +208,11 @@ async function inspect(
   const entry = entriesOf(config).get(handover.service);
   let note = presentNote(handover.service, entry !== undefined);
   if (entry !== undefined && (note === undefined || !isSameHandover(note.handover, handover))) {
-    const settings = await settingsIn(entry, config);
+    const { declared, ...settings } = await settingsIn(entry, config);
+    if (!canLeave({ ...settings, declaresUnits: declared !== undefined }))
+      throw refused(`a service with the agent ${settings.agent} cannot be handed back to systemd`);
     const leaver = leaverOf({ ...settings, handover }, config);
-    const findings = await releaseOf(settings).inspect(leaver);
+    const findings = await releaseOf(settings).inspect(leaver, declared);
     note = { ...settings, handover, stage: 'noted', findings };
     if (writes && leaver.role === 'primary') await releaseOf(settings).prepare?.(leaver);
   }
@@ -270,7 +255,7 @@ async function releaseAll(notes: readonly HandBackNote[], config: Config): Promi
     starts.set(note, release(note, config));
     const results = await Promise.allSettled(starts.values());
     // The services that follow may keep their data on the volume.
-    if (note.agent === 'drbd' && results.at(-1)?.status === 'rejected') break;
+    if (hasRole(note.agent, 'volume') && results.at(-1)?.status === 'rejected') break;
   }
   const answer = await forEach([...starts], async ([note, start]) => {
     const said = await start;

@@ -1,6 +1,8 @@
 // What a hand-back needs of each kind of service, on its own host.
+
 import type { Findings, Handover } from '@koi/lib/services/hand-back';
 import type { LeavingRole } from '@koi/lib/services/server-release';
+import type { AgentTraits } from '@koi/lib/settings/agent-traits';
 
 /** One host's copy of a service that leaves koi. */
 export interface LeavingService extends Handover {
@@ -16,13 +18,40 @@ export interface LeavingService extends Handover {
   setting(name: string): string;
 }
 
-/** The operations that hand one kind of service back to systemd on this host. */
+/** What the plan of a hand-back says about one service. */
+export interface DepartureFacts extends Handover {
+  /** The hosts besides the primary, separated by commas. */
+  readonly standbys: string;
+}
+
+/** Returns the sentence about a server that restarts under systemd. */
+export function describeRestart({ primary }: Handover): string {
+  return `restarts on ${primary} under systemd. Clients have to reconnect`;
+}
+
+/** Returns the warning about an address or a name that stays with koi. */
+export function describeMovingAddress(service: string): string {
+  return (
+    `risk: koi still manages ${service}, and moves it with its master, ` +
+    'even away from a server that was handed back'
+  );
+}
+
+/** The operations that hand one kind of service back to systemd on this host, and their description. */
 export interface Release {
+  /** Where systemd starts something for the service. `kept-standbys`: on the primary, and on standbys that are kept. */
+  readonly runsOn: 'nowhere' | 'primary' | 'kept-standbys' | 'everywhere';
+  /** Returns the sentences for the plan. Each follows the name of the service. */
+  describe(departure: DepartureFacts): readonly string[];
+  /** Returns a warning about a service of this kind that stays with koi. */
+  describeStaying?(service: string): string;
+  /** A warning for the services that stay with koi when this one leaves. */
+  readonly riskToOthers?: string;
   /**
    * Returns the units and settings that the later steps need. Runs while koi has the service, and changes nothing.
-   * Throws if systemd could not take koi's place.
+   * Throws if systemd could not take koi's place. `declared`: the key `hand-back` of the agent's traits.yaml.
    */
-  inspect(leaver: LeavingService): Findings | Promise<Findings>;
+  inspect(leaver: LeavingService, declared: AgentTraits['hand-back']): Findings | Promise<Findings>;
   /** The last work on the primary before koi stops the service. It does no harm if koi keeps the service after all. */
   prepare?(leaver: LeavingService): Promise<void>;
   /**

@@ -26,6 +26,11 @@ function startTimer({ cluster, host, service }: LeavingService, timer: string): 
 }
 
 export const SYSTEMD_TIMER: Release = {
+  runsOn: 'primary',
+  describe: ({ primary, standbys }) => [
+    `the timer is enabled on ${primary}, and keeps its schedule`,
+    ...(standbys === '' ? [] : [`it stays disabled on ${standbys}`]),
+  ],
   inspect({ role, setting }) {
     const timer = fullTimerName(setting('unit'));
     return {

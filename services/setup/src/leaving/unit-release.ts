@@ -1,33 +1,33 @@
 // Gives systemd the services that have no data: its own units, and virtual addresses, which get a new unit.
+
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fullUnitName } from '@koi/lib/services/unit-name';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow } from '../own-host/local-programs.ts';
-import { enableQuadlet, quadletFileOf, requireNoBootStart } from './quadlet-units.ts';
-import type { LeavingService, Release } from './service-release.ts';
+import { declaredFindings, startForGood } from './declared-release.ts';
+import { requireNoBootStart } from './quadlet-units.ts';
 import {
-  enableUnit,
-  propertyOf,
-  startUnit,
-  UNITS,
-  usableUnit,
-  writeUnitFile,
-} from './systemd-units.ts';
+  describeMovingAddress,
+  describeRestart,
+  type LeavingService,
+  type Release,
+} from './service-release.ts';
+import { enableUnit, propertyOf, startUnit, UNITS, writeUnitFile } from './systemd-units.ts';
 
 export const SYSTEMD_UNIT: Release = {
-  inspect({ role, setting }) {
-    const names = {
-      primary: ['base-unit', 'triggers', 'unit'],
-      follower: ['base-unit'],
-      parked: [],
-    }[role];
-    const units = names
-      .flatMap((name) => setting(name).split('\n'))
-      .filter(Boolean)
-      .map(fullUnitName);
-    if (role !== 'primary') requireNoBootStart(setting('unit'));
-    return { units: units.map((unit) => usableUnit([unit], unit)), places: {}, settings: {} };
+  runsOn: 'kept-standbys',
+  describe(departure) {
+    const { standbys, keepsStandbys } = departure;
+    const what = keepsStandbys ? 'only its base-unit, if any,' : 'nothing';
+    return [
+      describeRestart(departure),
+      ...(standbys === '' ? [] : [`${what} runs on ${standbys}`]),
+    ];
+  },
+  inspect(leaver, declared) {
+    if (leaver.role !== 'primary') requireNoBootStart(leaver.setting('unit'));
+    return declaredFindings(leaver, declared);
   },
   async release({ role, setting }, { units }) {
     const [unit, base] = [fullUnitName(setting('unit')), fullUnitName(setting('base-unit'))];
@@ -42,14 +42,7 @@ export const SYSTEMD_UNIT: Release = {
       if (role !== 'primary' && propertyOf(one, 'UnitFileState') === 'enabled')
         runOrThrow(['systemctl', 'disable', '--', one]);
     }
-    const notes: string[] = [];
-    for (const one of units) {
-      const file = quadletFileOf(one);
-      if (file === undefined) enableUnit(one);
-      else notes.push(...(await enableQuadlet(one, file)));
-      startUnit(one);
-    }
-    return notes;
+    return await startForGood(units);
   },
 };
 
@@ -104,6 +97,11 @@ function addressUnitOf(service: string): string {
 }
 
 export const VIRTUAL_IP: Release = {
+  runsOn: 'primary',
+  describe: ({ primary }) => [
+    `the addresses stay on ${primary}, where a new systemd unit adds them at each boot`,
+  ],
+  describeStaying: describeMovingAddress,
   inspect({ role, service, setting }) {
     const unit = addressUnitOf(service);
     const file = join(UNITS, unit);

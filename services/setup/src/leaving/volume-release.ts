@@ -102,6 +102,14 @@ export async function mountWithoutDrbd(subject: Volume, fstab = FSTAB): Promise<
 }
 
 export const VOLUME: Release = {
+  runsOn: 'primary',
+  describe: ({ primary }) => [
+    `koi removes DRBD's metadata on ${primary}, and adds a line to /etc/fstab to mount the device there`,
+    'the copy on the other host stays as it is, and is no longer updated',
+  ],
+  describeStaying: (service) => `koi still manages ${service}, and mounts it only on its master`,
+  riskToOthers:
+    "risk: a service that koi still manages will not find the volume's files after a failover or switchover",
   inspect(leaver) {
     if (leaver.role === 'primary') fstabWith(textOf(FSTAB), subjectOf(leaver));
     return { units: [], places: {}, settings: {} };

@@ -1,14 +1,13 @@
 // Finds this host's DRBD and installs its tools. Nothing here runs drbdadm, whose usage counter contacts a web server.
+
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { replaceFile } from '@koi/lib/base/replace-file';
-import { findProgram, tryProgram } from '../own-host/local-programs.ts';
+import { tryProgram } from '../own-host/local-programs.ts';
+import { missingPackages, needsOfShipped } from '../own-host/needed-packages.ts';
 import { installPackages, unfinishedPackages } from '../own-host/package-installer.ts';
 
 const CONFIGURATION = '/etc/drbd.d';
 export const GLOBAL_FILE = `${CONFIGURATION}/global_common.conf`;
-
-/** A program of each package that a volume needs. */
-const PACKAGES = { 'drbd-utils': 'drbdmeta', psmisc: 'fuser', e2fsprogs: 'mkfs.ext4' };
 
 function textOf(file: string): string {
   return existsSync(file) && statSync(file).isFile() ? readFileSync(file, 'utf8') : '';
@@ -34,10 +33,8 @@ export function numbersIn(configuration: string) {
   };
 }
 
-function missingPackages(): readonly string[] {
-  const missing = Object.entries(PACKAGES).flatMap(([name, program]) =>
-    findProgram(program) ? [] : name,
-  );
+async function packagesToInstall(): Promise<readonly string[]> {
+  const missing = missingPackages(await needsOfShipped('drbd'));
   return [...new Set([...missing, ...unfinishedPackages()])];
 }
 
@@ -47,7 +44,7 @@ export function moduleVersion(): string {
   return loaded ?? tryProgram(['modinfo', '--field', 'version', 'drbd']).out.trim();
 }
 
-export function toolFacts() {
+export async function toolFacts() {
   const names = existsSync(CONFIGURATION) ? readdirSync(CONFIGURATION) : [];
   const texts = [
     ...['/etc/drbd.conf', ...names.map((name) => `${CONFIGURATION}/${name}`)].map(textOf),
@@ -56,14 +53,14 @@ export function toolFacts() {
   ];
   return {
     module: moduleVersion(),
-    packages: missingPackages(),
+    packages: await packagesToInstall(),
     countsUsage: withoutUsageCount(textOf(GLOBAL_FILE)) !== textOf(GLOBAL_FILE),
     ...numbersIn(texts.join('\n')),
   };
 }
 
 export async function installTools(): Promise<void> {
-  const packages = missingPackages();
+  const packages = await packagesToInstall();
   // drbd-utils recommends a mail client, which would bring a mail server.
   if (packages.length > 0) await installPackages(packages, '', '--no-install-recommends');
   const text = textOf(GLOBAL_FILE);

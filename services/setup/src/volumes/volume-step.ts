@@ -27,7 +27,7 @@ async function serve(request: VolumeRequest, config: Config): Promise<string | u
   switch (request.kind) {
     case 'inspect':
       return JSON.stringify({
-        ...toolFacts(),
+        ...(await toolFacts()),
         ...look(request),
         directory: directoryFacts(directory),
       } satisfies VolumeFacts);

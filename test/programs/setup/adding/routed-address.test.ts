@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseServiceFile } from '@koi/lib/settings/service-file';
 import test from 'ava';
 import { ROOT } from '../../../../packaging/bundles.ts';
-import { inventoryOf } from '../../../../services/setup/src/adding/own-inventory.ts';
+import { addressFindings } from '../../../../services/setup/src/adding/script-agent-inventory.ts';
 import { MarkedPage } from '../../../static/man/marked-page.ts';
 import { tryAdding } from './memory-adding.ts';
 
@@ -61,14 +61,13 @@ test('add-service puts an address for BGP on lo, and refuses a whole network', a
     t.regex((await add(wide)).failure, /would announce a whole network/);
 });
 
-test('A1: a host objects to a program that its agent would not run', async (t) => {
+test('A1: a host objects to a program that its agent would not run', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'koi-provider-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const provider = join(folder, 'programs/move');
   const question = { kind: 'inventory', agent: 'virtual-ip', settings: { provider } } as const;
-  const obstacle = async () =>
-    (await inventoryOf(folder, { ...question, passwords: [] })).obstacle ?? 'none';
-  t.regex(await obstacle(), /is missing/);
+  const obstacle = () => addressFindings({ ...question, passwords: [] }).obstacle ?? 'none';
+  t.regex(obstacle(), /is missing/);
   mkdirSync(join(folder, 'programs'));
   writeFileSync(provider, '');
   for (const [directoryMode, mode, sentence] of [
@@ -79,6 +78,6 @@ test('A1: a host objects to a program that its agent would not run', async (t) =
   ] as const) {
     chmodSync(join(folder, 'programs'), directoryMode);
     chmodSync(provider, mode);
-    t.regex(await obstacle(), sentence);
+    t.regex(obstacle(), sentence);
   }
 });

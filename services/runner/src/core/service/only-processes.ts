@@ -1,12 +1,10 @@
 // M4, L1: tells which services a kill ends completely. Their stop script only tidies up, so a late or failed one is no
 // reason to reset the host.
+import { shippedFactsOf } from '@koi/lib/settings/shipped-agents';
 import type { KillReach } from '../facts/input.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
 import { agentOf, settingsOf } from './held-settings.ts';
 import type { LastHealth } from './last-health.ts';
-
-/** koi's agents that leave nothing but processes on a master. A database's server may have been started by hand. */
-const AGENTS: ReadonlySet<string> = new Set(['command', 'dns', 'files', 'systemd-unit']);
 
 /** A user's script in the place of one of these may add or remove anything, such as an address. */
 const CHANGES_OF_ROLE: readonly Action[] = ['promote', 'demote', 'stop'];
@@ -28,7 +26,7 @@ export function isEndedBy(reach: KillReach | undefined, service: KilledService):
 /** Whether all that a service does as master is done by the processes in its cgroups. */
 export function hasOnlyProcesses(service: KilledService): boolean {
   const settings = service.held ?? settingsOf(service.definition);
-  if (settings === undefined || !AGENTS.has(agentOf(settings))) return false;
+  if (settings === undefined || !shippedFactsOf(agentOf(settings))?.hasOnlyProcesses) return false;
   // A unit's socket or timer starts it again until the stop script has stopped them too.
   if (settings.variables['KOI_SET_TRIGGERS']) return false;
   const warnings = service.health.notPassed(Number.POSITIVE_INFINITY);
