@@ -10,3 +10,15 @@ export function unescapeField(field: string): string {
     String.fromCharCode(Number.parseInt(code, 8)),
   );
 }
+
+/** Returns the entries in the text of fstab or /proc/mounts. */
+export function mountEntriesIn(text: string) {
+  return text
+    .split('\n')
+    .filter((line) => !/^[ \t]*(#|$)/.test(line))
+    .map((line) => {
+      const fields = line.match(/[^ \t\r]+/g) ?? [];
+      const [source = '', target = '', type = '', options = ''] = fields.map(unescapeField);
+      return { source, target, type, options: options.split(',') };
+    });
+}

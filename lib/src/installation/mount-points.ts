@@ -1,19 +1,15 @@
 // Reads where file systems are mounted on this host, and where they should be. The kernel's list includes bind mounts,
 // which the status of a file does not reveal.
 import { existsSync, readFileSync } from 'node:fs';
-import { unescapeField } from '../base/mount-field.ts';
+import { mountEntriesIn } from '../base/mount-field.ts';
 import { tidyPath } from '../services/file-directories.ts';
 import type { MountState } from './manifest.ts';
 
 /** Returns the mount points in a file with the format of /etc/fstab, without those that are only mounted on demand. */
 function pointsIn(file: string): readonly string[] {
-  const lines = existsSync(file) ? readFileSync(file, 'latin1').split('\n') : [];
-  return lines.flatMap((line) => {
-    const [source = '', point = '', , options = ''] = line.trim().split(/[ \t]+/);
-    if (source.startsWith('#') || !/^\/./.test(point) || options.split(',').includes('noauto'))
-      return [];
-    return unescapeField(tidyPath(point));
-  });
+  return mountEntriesIn(existsSync(file) ? readFileSync(file, 'latin1') : '')
+    .filter(({ target, options }) => /^\/./.test(target) && !options.includes('noauto'))
+    .map(({ target }) => tidyPath(target));
 }
 
 /** Returns the state of each mount point but /. `placeOf` resolves the links in a path of /etc/fstab. */

@@ -1,7 +1,7 @@
 // Hands a DRBD volume back. The last master mounts its copy as a plain ext4, and the other copy stays as it is.
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { escapeField, unescapeField } from '@koi/lib/base/mount-field';
+import { escapeField, mountEntriesIn } from '@koi/lib/base/mount-field';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import { tidyPath } from '@koi/lib/services/file-directories';
@@ -32,21 +32,17 @@ export function fstabWith(text: string, subject: Place & Pick<Volume, 'volume'>)
   const { directory } = subject;
   // A name such as /dev/sdb can lead to another disk after a boot. A logical volume's snapshot has the same UUID.
   const device = dirname(subject.device) === '/dev' ? `UUID=${subject.volume}` : subject.device;
-  const entries = text
-    .split('\n')
-    .filter((line) => !/^\s*#/.test(line))
-    .map((line) => line.trim().split(/\s+/).map(unescapeField))
-    .filter(
-      ([source = '', target = '']) =>
-        [device, subject.device].includes(source) || tidyPath(target) === directory,
-    );
+  const entries = mountEntriesIn(text).filter(
+    ({ source, target }) =>
+      [device, subject.device].includes(source) || tidyPath(target) === directory,
+  );
   const rival = entries.find(
-    ([source, target = '', type]) =>
+    ({ source, target, type }) =>
       source !== device || tidyPath(target) !== directory || type !== 'ext4',
   );
   if (rival !== undefined)
     throw refused(
-      `${FSTAB} already has an entry for ${rival[0]} at ${rival[1]}`,
+      `${FSTAB} already has an entry for ${rival.source} at ${rival.target}`,
       'remove that entry, so that koi can add one for the volume',
     );
   if (entries.length > 0) return text;

@@ -1,22 +1,25 @@
 // Finds the entry of /etc/fstab that would mount a volume's device without DRBD, or something else on its directory.
-import { existsSync, statSync } from 'node:fs';
+
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { mountEntriesIn } from '@koi/lib/base/mount-field';
 import { tidyPath } from '@koi/lib/services/file-directories';
-import { listOf } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { parseMessage } from '@koi/lib/terminal/json-message';
-import * as v from 'valibot';
 import type { Place } from '../hosts/volume-request.ts';
 import { tryProgram } from '../own-host/local-programs.ts';
 import { unless } from '../own-host/user-files.ts';
-
-const Table = v.object({
-  filesystems: listOf(v.object({ source: v.nullable(v.string()), target: v.string() })),
-});
 
 /** Returns the number of the block device at a path, or undefined if there is none. */
 export function blockDeviceAt(path: string): number | undefined {
   const status = unless(['ENOENT', 'ENOTDIR'], () => statSync(path));
   return status?.isBlockDevice() ? status.rdev : undefined;
+}
+
+/** Returns the path of the device that a source such as UUID=… names, or '' if that device is missing. */
+function pathOf(source: string): string {
+  if (!/^[A-Z]+=/.test(source)) return source;
+  const { code, out, errors } = tryProgram(['findfs', source]);
+  if (code === 0 || code === 1) return out;
+  throw refused(`cannot look up the device ${source}: ${errors}`);
 }
 
 /** Returns the entry as words such as "/dev/sdb at /srv", or undefined if there is none. */
@@ -25,25 +28,11 @@ export function fstabEntryFor(
   fstab = '/etc/fstab',
 ): string | undefined {
   if (!existsSync(fstab)) return undefined;
-  // findmnt turns UUID= and the like into devices, or into null. It fails without a word if the table is empty.
-  const words = [
-    'findmnt',
-    '--fstab',
-    '--tab-file',
-    fstab,
-    '--evaluate',
-    '--json',
-    '--output',
-    'SOURCE,TARGET',
-  ];
-  const { succeeded, out, errors } = tryProgram(words);
-  if (!succeeded && errors !== '') throw refused(`cannot read ${fstab}: ${errors}`);
-  if (out === '') return undefined;
   const own = blockDeviceAt(device);
-  const entry = parseMessage(Table, out, "findmnt's answer").filesystems.find(
+  const isOwn = (path: string) => path.startsWith('/dev/') && blockDeviceAt(path) === own;
+  const entry = mountEntriesIn(readFileSync(fstab, 'utf8')).find(
     ({ source, target }) =>
-      tidyPath(target) === directory ||
-      (own !== undefined && source?.startsWith('/dev/') && blockDeviceAt(source) === own),
+      tidyPath(target) === directory || (own !== undefined && isOwn(pathOf(source))),
   );
-  return entry && `${entry.source ?? 'a missing device'} at ${entry.target}`;
+  return entry && `${entry.source} at ${entry.target}`;
 }

@@ -137,7 +137,12 @@ test('fstab names a device or a directory in any way that mount understands', (t
     return fstabEntryFor(host.subject, `${host.folder}/fstab`);
   };
   host.shell(`mkfs.ext4 -q -L ${label} $DEVICE`);
-  for (const source of [device, device.replace('/dev', '/dev/.'), `LABEL=${label}`])
+  for (const source of [
+    device,
+    device.replace('/dev', '/dev/.'),
+    `LABEL=${label}`,
+    `LABEL="${label}"`,
+  ])
     t.regex(entryIn(`${source} /srv/old ext4 defaults 0 2`) ?? '', /at \/srv\/old$/, source);
   t.is(entryIn(`/dev/gone ${directory}/ xfs defaults\n`), `/dev/gone at ${directory}/`);
   for (const text of ['', `# ${device} ${directory} ext4\n`, 'UUID=0-0 / ext4 defaults 0 1\n'])
