@@ -74,14 +74,14 @@ function secretsOfCommand(command: readonly string[]): CheckSecrets {
     .filter(([, name = '']) => SECRET_NAME.test(name))
     .map(([, , value = '']) => value.replace(/^["']|["']$/g, ''))
     .filter((value) => value.length >= VALUE_MIN && !value.startsWith('/'));
-  // A word with spaces is a line for a shell. Hiding all of it would hide the error.
+  // An argument with spaces is a shell command. Hiding all of it would hide the error.
   const plain = words.filter((word) => !/\s|:\/\//.test(word));
   return {
     credentials: [
       ...ofUrls.flatMap(({ credentials }) => credentials),
       ...LOGINS.flatMap((pattern) => [...line.matchAll(pattern)].map(([, value = '']) => value)),
       ...named,
-      // A path with a hash in it is no token.
+      // A path that contains a hash is not a token.
       ...tokensIn(words.join(' ').replaceAll(/\S*\/\S*/g, '')),
     ],
     values: [

@@ -35,14 +35,17 @@ const DIRECTORIES: readonly Resource['kind'][] = ['data directory', 'mount point
 /** A resource of one service, and the resource of another one that is the same, or overlaps with it. */
 export type Clash = readonly [own: Resource, other: Resource];
 
-/** Whether a directory lies on a mirrored disk, although standbys need it too. Those of OCF agents do not. */
+/**
+ * Whether a directory that standbys need lies on a mirrored disk, which only the master mounts. The directories of OCF
+ * agents do not count.
+ */
 function isHiddenBy(volume: Resource, inner: Resource): boolean {
   const isNeeded =
     inner.isMirrored || (inner.kind === 'data directory' && inner.setting !== 'parameters');
   return volume.isMirrored === true && isNeeded && isWithin(inner.id, volume.id);
 }
 
-function areSame(one: Resource, other: Resource): boolean {
+function conflict(one: Resource, other: Resource): boolean {
   if (isHiddenBy(one, other) || isHiddenBy(other, one)) return true;
   if (one.kind !== other.kind) return false;
   // Several services may build on one unit that runs on all hosts.
@@ -65,7 +68,7 @@ export function clashOf(own: readonly Resource[], others: readonly Resource[]): 
   let found: Clash | undefined;
   for (const one of own) {
     for (const other of others) {
-      if (!areSame(one, other)) continue;
+      if (!conflict(one, other)) continue;
       if (!isShareable([one, other])) return [one, other];
       found ??= [one, other];
     }
@@ -74,8 +77,8 @@ export function clashOf(own: readonly Resource[], others: readonly Resource[]): 
 }
 
 /**
- * Returns a mirrored disk and a mount or a data directory, of which one lies within the other. Only commands refuse
- * that. With the right priorities and exclusions it can work, so koi-runner must go on running such a pair.
+ * Returns a mirrored disk and a mount point or data directory, if one lies within the other. Commands refuse such a
+ * pair, but koi-runner keeps running it, because it can work with the right priorities and exclusions.
  */
 export function nestingOf(
   own: readonly Resource[],

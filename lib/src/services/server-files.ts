@@ -1,5 +1,5 @@
 // M17: reads from the configuration files of servers where their data are, and on which port a pooler listens. It
-// understands the usual forms, and no server's program is run. What it misses, the port of a copy usually reveals.
+// understands the usual forms, and runs no server. If it misses a path, a copy usually still clashes by its port.
 import { readdir, realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { readConfigText } from '../config/config-file.ts';

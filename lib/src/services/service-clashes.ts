@@ -17,7 +17,7 @@ export interface FoundClash {
   readonly text: string;
 }
 
-/** Returns the clashes of each service with those before it. */
+/** Returns the clashes of each service with those that precede it in `entries`. */
 export async function clashesAmong(
   entries: readonly FolderEntry[],
 ): Promise<readonly FoundClash[]> {

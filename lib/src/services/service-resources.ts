@@ -52,13 +52,13 @@ async function configurationAt(path: string, disk: Disk) {
   return (await atPath('configuration', 'configuration', path, disk)).map(shareable);
 }
 
-/** Returns the first of these files that has a text, or else the first one. */
+/** Returns the first of these files that exists and is not empty, or else the first one. */
 async function usualFile(files: readonly [string, ...string[]], disk: Disk): Promise<string> {
   for (const file of files) if ((await disk.text(file)) !== '') return file;
   return files[0];
 }
 
-/** An alias of a unit is a link to its file. */
+/** Returns the resource for a unit. An alias, which is a link to another unit's file, counts as that unit. */
 async function unitNamed(setting: string, written: string, disk: Disk): Promise<Resource> {
   const name = fullUnitName(written);
   for (const directory of UNIT_DIRECTORIES) {
@@ -118,7 +118,7 @@ async function ofMysqlFamily(settings: Settings, unit: string) {
   ];
 }
 
-/** Several servers may share a directory, if their dumps have different names. */
+/** Returns the resources of Redis. Several servers may share a directory, if their dumps have different names. */
 async function ofRedis(settings: Settings) {
   const { text, disk } = settings;
   const program = basename(text('program'));
@@ -136,7 +136,7 @@ async function ofRedis(settings: Settings) {
   ];
 }
 
-/** The port of the database that a pooler serves is not the pooler's. */
+/** Returns a pooler's configuration, and its own port if no other pooler could listen on that too. */
 async function ofPgbouncer({ text, disk }: Settings) {
   const lines = await disk.text(text('configuration'));
   const port = valueIn(lines, 'listen_port');
@@ -148,14 +148,17 @@ async function ofPgbouncer({ text, disk }: Settings) {
   ];
 }
 
-/** Different name servers may have the same name, as for an internal and a public zone. */
+/** Returns the name together with its server, since an internal and a public zone may have the same name. */
 async function ofDns({ text }: Settings) {
   const name = text('name').toLowerCase().replace(/\.$/, '');
   const server = addressOf('server', text('server'), '').id;
   return [shareable(resource('DNS name', 'name', `${name} ${server} ${text('port')}`, name))];
 }
 
-/** A volume whose port is taken cannot connect, but its master may have mounted it. */
+/**
+ * Returns the resources of a volume. Its port counts as shareable: a volume whose port is taken cannot connect, but its
+ * master may have mounted it.
+ */
 async function ofDrbd({ text, disk }: Settings) {
   const mountPoints = await atPath('mount point', 'directory', text('directory'), disk);
   return [
@@ -166,7 +169,9 @@ async function ofDrbd({ text, disk }: Settings) {
   ];
 }
 
-/** The same program is another one with another user, environment or working directory. */
+/**
+ * Returns the command as a resource. With another user, environment or working directory, it counts as a different one.
+ */
 async function ofCommand({ text, list, directory, disk }: Settings) {
   const real = async (path: string) => (path.startsWith('/') ? await disk.realPath(path) : path);
   const [program = '', ...words] = list('command');
@@ -175,7 +180,7 @@ async function ofCommand({ text, list, directory, disk }: Settings) {
   );
   const place = await real(text('directory') || (hasOwnFiles ? directory : ''));
   const environment = await real(text('environment-file'));
-  // A program may behave by the name of its link.
+  // A program may behave differently depending on its name, so only its directory is resolved.
   const file = join(await real(resolve('/', program, '..')), basename(program));
   const id = JSON.stringify([file, words, text('user') || 'root', place, environment]);
   return [shareable(resource('command', 'command', id, ''))];

@@ -24,7 +24,7 @@ const OF_THE_HOST = [
 const OF_KOI = /^\/(etc\/koi|var\/lib\/koi(-\w+)?)(\/|$)/;
 const OF_A_DATABASE = /^\/var\/lib\/(mariadb|mysql|pgsql|postgresql|redis|valkey)(\/|$)/;
 
-/** Returns why hosts cannot be compared in this path, as the words after it, or undefined if they can. */
+/** Returns why a path cannot be compared between hosts, as the words after it, or undefined if it can. */
 export function objectionToComparedPath(path: string): string | undefined {
   if (!path.startsWith('/') || /\/\.\.?(\/|$)|[*?]/.test(path) || !isSafeToPrint(path))
     return 'must be an absolute path without wildcards, . or .., such as /etc/apache2';

@@ -87,7 +87,7 @@ function withVolumeHosts({ agent, words }: ServiceArguments, names: readonly str
   });
 }
 
-/** Gives the draft of a new volume its two hosts. Other drafts are returned as they are. */
+/** Adds the setting `hosts` to the draft of a new volume. Other drafts are returned as they are. */
 function withHolders(draft: Draft, runners: readonly Member[]): Draft {
   if (draft.agent.name !== 'drbd' || draft.existing !== undefined) return draft;
   const receivers = runners.filter((host) => getsService(host, draft));
@@ -143,7 +143,7 @@ export function passwordFilesOf({ agent, settings }: Pick<Draft, 'agent' | 'sett
 
 type Described = Pick<Draft, 'settings'> & Partial<Pick<Draft, 'agent'>>;
 
-/** False only for a host that has the service of a volume, but no copy of it. */
+/** Whether a host stores the service's data. Only a volume can have hosts that do not. */
 export function holdsData({ name }: Pick<Member, 'name'>, { agent, settings }: Described): boolean {
   return agent?.name !== 'drbd' || listIn(settings, 'hosts').includes(name);
 }

@@ -1,9 +1,11 @@
-// K1: finds the secrets in the checks of a new service, so that its file is neither readable for all nor shown whole.
+// K1: finds the secrets in the checks of a new service, so that koi protects its file, and hides them in the plan.
 import { type CheckSecrets, secretsOfChecks } from '@koi/lib/services/check-secrets';
 import { checkSetting } from '@koi/lib/settings/check-setting';
 import { parseDocument } from 'yaml';
 
-/** Returns the secrets of the checks in the text of a koi-service.yaml. A wrong check is a secret as a whole. */
+/**
+ * Returns the secrets of the checks in the text of a koi-service.yaml. All of an invalid check is treated as secret.
+ */
 export function secretsInText(text: string): CheckSecrets {
   const document = parseDocument(text, { schema: 'failsafe' });
   const status = document.errors.length === 0 ? Object(Object(document.toJS()).status) : {};

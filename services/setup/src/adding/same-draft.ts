@@ -49,7 +49,7 @@ export function withSameKey(
   return { ...rest, same: Object.fromEntries(lists.filter(([, list]) => list.length > 0)) };
 }
 
-/** Whether a service's key `same` has all that was typed, so that the command is the one that has made it. */
+/** Whether an existing service's key `same` includes everything that was typed, as it does if a command is repeated. */
 export function hasTypedSame(typed: Written, present: Written): boolean {
   if (typed['same'] === NO_PROPOSAL) return present['same'] === undefined;
   const [wanted, found] = [sameIn(typed), sameIn(present)];

@@ -21,7 +21,7 @@ export interface Target extends Member {
 export interface VolumeSurvey {
   /** The hosts that have a copy, or will get one. */
   readonly holders: readonly Holder[];
-  /** A random UUID, in case that no interrupted command has chosen one. */
+  /** A random UUID, which is used unless an interrupted command has chosen one. */
   readonly newId: string;
   /** The master of the service's group. Empty: it has none. */
   readonly master: string;

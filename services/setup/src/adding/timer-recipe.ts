@@ -11,7 +11,10 @@ function timerIn(settings: Written): string {
   return fullTimerName(textIn(settings, 'unit'));
 }
 
-/** Throws if the timer starts a unit that one of these services has. koi would stop it together with the timer. */
+/**
+ * Throws if the timer starts a unit that one of these services manages. koi would stop that unit together with the
+ * timer.
+ */
 export function requireOwnJob({ draft, targets }: Situation, services: readonly Written[]): void {
   const job = services
     .flatMap((settings) => [...listIn(settings, 'unit'), ...listIn(settings, 'base-unit')])

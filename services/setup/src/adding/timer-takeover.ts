@@ -8,10 +8,10 @@ import { changeBootLinks } from '../own-host/boot-links.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { masterOnlyFile, removeMasterOnly } from '../own-host/master-only-jobs.ts';
 
-/** The time of a timer's file here is that of its last run. The agent reads it too. */
+/** systemd records a timer's last run as the modification time of a file in this directory. The agent reads it too. */
 const STAMPS = '/var/lib/systemd/timers';
 
-/** Times are in UTC. */
+/** Returns a property of a unit, with times in UTC. */
 function property(unit: string, name: string): string {
   const show = ['systemctl', 'show', '--value', `--property=${name}`, '--', unit];
   return runOrThrow(show, { env: { TZ: 'UTC' } });
@@ -21,7 +21,7 @@ function stampOf(timer: string): string {
   return join(STAMPS, `stamp-${timer}`);
 }
 
-/** In seconds since 1970, or 0. */
+/** Returns when the timer last started its job, in seconds since 1970, or 0 if it never has. */
 function lastRunOf(timer: string): number {
   const stamped = existsSync(stampOf(timer)) ? statSync(stampOf(timer)).mtimeMs : 0;
   const [, day, time] = /(\d{4}-\d\d-\d\d) (\S+)/.exec(property(timer, 'LastTriggerUSec')) ?? [];

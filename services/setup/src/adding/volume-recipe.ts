@@ -51,8 +51,8 @@ function checkOn<Value>({ name }: Holder, obstacles: Obstacles, check: () => Val
 }
 
 /**
- * Returns the host on which an interrupted command has begun the volume. A device that was erased since does not
- * count.
+ * Returns the host on which an interrupted command has started to create the volume, unless its device has been erased
+ * since.
  */
 function begunOn({ holders }: VolumeSurvey): Holder | undefined {
   return holders.find(
@@ -131,13 +131,14 @@ function applicationsOf(draft: Draft) {
 }
 
 /** Whether a process belongs to a service that the demotion of the group stops. */
-function isOfKoi({ unit }: User, { others, group }: Draft): boolean {
+function isStoppedByDemotion({ unit }: User, { others, group }: Draft): boolean {
   const units = others
     .filter((one) => one.group === group)
     .map(({ written }) => fullUnitName(textIn(written, 'unit')));
   return unit !== '' && (unit.startsWith('koi-') || units.includes(unit));
 }
 
+/** Returns the state of a standby's device. Throws if koi may not prepare that device or the directory. */
 function checkStandby({ facts }: Holder, subject: Volume, bytes: number) {
   const state = judgeStandbyDevice(facts, subject, bytes);
   requireMovable(facts.directory, subject.directory);
@@ -145,6 +146,7 @@ function checkStandby({ facts }: Holder, subject: Volume, bytes: number) {
   return state;
 }
 
+/** Returns the steps that install DRBD's tools where they are missing, and turn off their usage counter. */
 function preparationOf(holders: readonly Holder[]): readonly AddingStep[] {
   return holders
     .filter(({ facts }) => facts.packages.length > 0 || facts.countsUsage)
@@ -175,8 +177,10 @@ function requireCreatable(
   });
   checkOn(first, obstacles, () => {
     sourceOf(facts, subject);
-    const strangers = facts.directory.users.filter((user) => !isOfKoi(user, situation.draft));
-    requireNoUsers(strangers, subject.directory);
+    const otherUsers = facts.directory.users.filter(
+      (user) => !isStoppedByDemotion(user, situation.draft),
+    );
+    requireNoUsers(otherUsers, subject.directory);
   });
   for (const one of situation.holders.filter((other) => other !== first))
     checkOn(one, obstacles, () => {
@@ -190,6 +194,7 @@ function requireCreatable(
   obstacles.requireNone();
 }
 
+/** Returns the recipe for a new volume, which is filled with the files of one host. */
 function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recipe {
   const { draft, holders, isManual, master } = situation;
   if (situation.maintenance)
@@ -280,7 +285,10 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
   };
 }
 
-/** The service exists, so nothing is formatted or copied. Only a standby's blank device is prepared. */
+/**
+ * Returns the recipe for a service that exists already. It only prepares a standby's blank device, and neither formats
+ * nor copies anything.
+ */
 function repairRecipe(situation: VolumeSituation, obstacles: Obstacles): Recipe {
   const { draft, holders, promoted, isManual } = situation;
   const subject = volumeIn(draft.settings);

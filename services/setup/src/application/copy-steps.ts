@@ -1,5 +1,5 @@
-// The two ends of the pipe that copies an application's files. Nothing changes until all files have arrived, and are
-// as they were listed. Former files are saved outside the application's directories, where no web server serves them.
+// The two ends of the pipe that copies an application's files. Nothing changes until all files have arrived, and
+// match the list. Replaced files are saved outside the application's directories, where no web server serves them.
 import { mkdirSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -22,6 +22,7 @@ import { placePart } from './file-placing.ts';
 const ORDER = '.koi-order';
 const AGAIN = 'run the command again';
 
+/** Returns all changes of an order, each with its full path on the master (`from`) and on the standby (`to`). */
 function changesIn({ parts }: CopyOrder) {
   return parts.flatMap(({ source, target, changes }) =>
     changes.map((one) => ({ ...one, from: source + one.below, to: target + one.below })),
@@ -40,7 +41,10 @@ export function sendFiles(text: string): void {
   sendArchive(temporary.path, ORDER, [...places]);
 }
 
-/** Throws unless the listed files have arrived. tar uses the number of an owner whose name it cannot find. */
+/**
+ * Throws unless each file has arrived with its listed content, owner and mode. If tar cannot find an owner's name, it
+ * silently uses the number.
+ */
 function requireAsListed(order: CopyOrder, arrivals: string): void {
   const changes = changesIn(order);
   const found = entriesAt(changes.flatMap(({ from, after }) => (after ? arrivals + from : [])));
@@ -68,15 +72,15 @@ function requireUnchanged(order: CopyOrder, named: Scope): void {
   const present = new Map(entries.map((one) => [one.path, one]));
   for (const { path, to, before, after } of changesIn(order)) {
     const now = path === undefined ? entriesAt([to])[0] : present.get(path);
-    const isPresent = (one?: Entry) => (one ? !kindOfDifference(now, one) : !now);
-    if ((path !== undefined && !isInScope(path, scope)) || !(isPresent(before) || isPresent(after)))
+    const matches = (one?: Entry) => (one ? !kindOfDifference(now, one) : !now);
+    if ((path !== undefined && !isInScope(path, scope)) || !(matches(before) || matches(after)))
       throw refused(`${shownPath(to)} has changed on this host since it was compared`, AGAIN);
   }
 }
 
 /**
- * Reads an archive from standard input, and carries out its order. Saves former files in `directory`. `ownScope`
- * returns what this host compares of the master's scope. Returns sentences for the user.
+ * Reads an archive from standard input, and makes the changes that it lists. Saves the replaced files in `directory`.
+ * `ownScope` narrows the master's scope to what this host compares. Returns sentences for the user.
  */
 export function receiveFiles(
   directory: string,

@@ -21,7 +21,7 @@ export function loginNamesIn(scripts: string, { name, source }: SourcedPackage):
   return [...new Set([name, ...passed])];
 }
 
-/** Returns `loginNamesIn` for the scripts of an installed package. */
+/** Reads the scripts of an installed package, and returns the names that its login may have in `DBCONFIG`. */
 export function loginNamesHere(one: SourcedPackage): readonly string[] {
   const scripts = ['postinst', 'config'].map((ending) =>
     unlessGone(() =>

@@ -1,4 +1,4 @@
-// Lets GNU tar carry files, with their owners by name, ACLs, extended attributes, hard links and holes.
+// Copies files with GNU tar, with their owners by name, ACLs, extended attributes, hard links and holes.
 import { spawnSync } from 'node:child_process';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -8,8 +8,11 @@ const TAR = "tar --file=- --acls --xattrs --xattrs-include='*' --xattrs-exclude=
 const CREATE = `${TAR} --create --format=posix --sparse --no-recursion --null`;
 const EXTRACT = `${TAR} --extract --same-permissions --warning=no-timestamp`;
 
-/** Throws for a warning too: that is all tar gives if it cannot keep an ACL or an attribute. */
-function run(script: string, directories: readonly string[], names?: readonly string[]): void {
+/**
+ * Runs a script that calls tar. A warning counts as a failure, because tar only warns if it cannot keep an ACL or an
+ * attribute.
+ */
+function runTar(script: string, directories: readonly string[], names?: readonly string[]): void {
   const words = ['--norc', '-o', 'pipefail', '-c', script, 'koi', ...directories];
   const { status, stderr, error } = spawnSync('bash', words, {
     env: { PATH: process.env['PATH'], LC_ALL: 'C' },
@@ -25,17 +28,19 @@ function run(script: string, directories: readonly string[], names?: readonly st
   throw refused(text || (error?.message ?? 'tar was interrupted'), ...hints);
 }
 
-/** Writes an archive to standard output: the file `label` of a directory, and then these places. */
+/**
+ * Writes an archive to standard output. It has the file `label` from `directory`, followed by the paths in `places`.
+ */
 export function sendArchive(directory: string, label: string, places: readonly string[]): void {
-  run(`${CREATE} -C "$1" "$2" -C / --files-from=-`, [directory, label], places);
+  runTar(`${CREATE} -C "$1" "$2" -C / --files-from=-`, [directory, label], places);
 }
 
 /** Unpacks standard input into a directory that only root can reach. */
 export function receiveArchive(directory: string): void {
-  run(`${EXTRACT} -C "$1"`, [directory]);
+  runTar(`${EXTRACT} -C "$1"`, [directory]);
 }
 
 /** Copies only these entries of a directory to another. Each name begins with a slash, or is empty for `from`. */
 export function copyEntries(from: string, names: readonly string[], to: string): void {
-  run(`${CREATE} -C "$1" --files-from=- | ${EXTRACT} -C "$2"`, [from, to], names);
+  runTar(`${CREATE} -C "$1" --files-from=- | ${EXTRACT} -C "$2"`, [from, to], names);
 }

@@ -13,15 +13,19 @@ import { copyEntries } from './file-archive.ts';
 /** Surveys leave out this name. */
 const DRAFT = '.koi-draft';
 
-function open(place: string, top = '') {
+function openDirectory(place: string, top = '') {
   const directory = openBelow(top, `${place}/.`);
   if (directory !== undefined) return directory;
   throw refused(`${shownPath(place)} was removed or replaced during the copy`);
 }
 
-/** Removes what is at a place, or replaces it with `draft`. Returns false for a directory that has stayed. */
+/**
+ * Replaces the entry at `place` with `draft`, or removes it if there is no draft. Returns false, and changes nothing,
+ * if both are directories.
+ */
 function replace(place: string, draft: string | undefined): boolean {
-  using parent = draft === undefined ? openBelow('', `${dirname(place)}/.`) : open(dirname(place));
+  using parent =
+    draft === undefined ? openBelow('', `${dirname(place)}/.`) : openDirectory(dirname(place));
   // Another path or service may have led to the same removal.
   if (parent === undefined) return true;
   const pinned = `${parent.path}/${basename(place)}`;
@@ -37,17 +41,23 @@ function replace(place: string, draft: string | undefined): boolean {
   }
 }
 
-/** Makes the changes of one part durable. `arrivals` has the master's entries, under their places on the master. */
+/**
+ * Makes the changes of one part, and syncs them. `arrivals` has the master's entries under their paths on the master.
+ */
 export function placePart({ source, target, changes }: CopyPart, arrivals: string): void {
   // A rename cannot leave its file system.
-  const isKept = changes.every(({ below, after }) => below !== '' || after?.kind === 'directory');
-  using holder = open(isKept && statusOf(target)?.isDirectory() ? target : dirname(target));
+  const staysDirectory = changes.every(
+    ({ below, after }) => below !== '' || after?.kind === 'directory',
+  );
+  using draftParent = openDirectory(
+    staysDirectory && statusOf(target)?.isDirectory() ? target : dirname(target),
+  );
   const removeDraft = () =>
-    runOrThrow(['rm', '-rf', '--one-file-system', `${holder.path}/${DRAFT}`]);
+    runOrThrow(['rm', '-rf', '--one-file-system', `${draftParent.path}/${DRAFT}`]);
   removeDraft();
-  mkdirSync(`${holder.path}/${DRAFT}`, 0o700);
+  mkdirSync(`${draftParent.path}/${DRAFT}`, 0o700);
   try {
-    using draft = open(DRAFT, holder.path);
+    using draft = openDirectory(DRAFT, draftParent.path);
     if (statusOf(`${draft.path}/.`)?.uid !== 0n)
       throw refused(`another user has replaced ${DRAFT}`);
     const written = changes.filter(({ after }) => after).map(({ below }) => below);
@@ -66,13 +76,13 @@ export function placePart({ source, target, changes }: CopyPart, arrivals: strin
       if (moved.has(dirname(to)) || replace(to, draft.path + from)) {
         moved.add(to);
       } else {
-        using wanted = open(from, draft.path);
-        using present = open(to);
+        using wanted = openDirectory(from, draft.path);
+        using present = openDirectory(to);
         copyEntries(wanted.path, [''], present.path);
       }
     }
   } finally {
     removeDraft();
   }
-  runOrThrow(['sync', '--file-system', holder.path]);
+  runOrThrow(['sync', '--file-system', draftParent.path]);
 }

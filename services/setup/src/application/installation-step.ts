@@ -27,8 +27,11 @@ import { servicesHere } from './own-services.ts';
 import { packageSetsHere } from './package-closure.ts';
 import { locate } from './path-location.ts';
 
-/** A tree that is too large or unreadable must not hide the other services. Its survey refuses it later. */
-function widened(named: Scope, narrow: Narrowing): Scope {
+/**
+ * Adds the packages that supply a scope's files. If the tree is too large or unreadable, they are left out, so that the
+ * other services are still listed. The survey of that tree reports the error later.
+ */
+function withSuppliers(named: Scope, narrow: Narrowing): Scope {
   try {
     return scopeWithSuppliers(named, narrow);
   } catch {
@@ -49,7 +52,7 @@ async function serve(config: Config, request: InstallationRequest): Promise<read
         if (same === undefined) return [];
         const { files } = findUnitFiles(same.units ?? []);
         const named = withUnitFiles(scopeOf(name, same, []), files);
-        return { service: name, scope: widened(named, (scope) => ownScope(name, scope)) };
+        return { service: name, scope: withSuppliers(named, (scope) => ownScope(name, scope)) };
       });
       return [JSON.stringify(scopes)];
     }
@@ -73,7 +76,7 @@ async function serve(config: Config, request: InstallationRequest): Promise<read
 
 export const run: Run = async (session, [json = '']) => {
   const request = parseMessage(InstallationRequest, json, 'the request', misused);
-  // A tree that is too large, a file that cannot be read and a full disk are no faults of koi.
+  // A tree that is too large, a file that cannot be read and a full disk are not bugs in koi.
   const lines = await serve(await readConfig(session), request).catch((error) =>
     Promise.reject(
       error instanceof Failure || error instanceof TypeError ? error : refused(messageOf(error)),

@@ -11,7 +11,10 @@ import { serviceEntries } from '../own-host/service-entries.ts';
 
 type OwnService = PlacedService & { readonly same: SameSetting | undefined };
 
-/** Throws for a mistake in any service's file: that service may manage a directory which must be left alone. */
+/**
+ * Returns the services that have a koi-service.yaml. Throws if any of these files has a mistake, because that service
+ * may manage a directory which must be left alone.
+ */
 export async function servicesHere(top: string): Promise<readonly OwnService[]> {
   const services: OwnService[] = [];
   for (const { name, path } of existsSync(top) ? serviceEntries(top) : []) {

@@ -1,4 +1,4 @@
-// Finds the packages that a new host needs to be like this one. A name alone is not enough: for `redmine`, apt would
+// Finds the packages that a new host needs to match this one. A name alone is not enough: for `redmine`, apt would
 // choose the SQLite variant, whichever one this host has.
 import { readdirSync } from 'node:fs';
 import {
@@ -34,6 +34,7 @@ function namesIn(relations: string): readonly string[] {
   return relations.split(/[,|]/).flatMap((one) => /[a-z0-9][\w.+-]*/.exec(one)?.[0] ?? []);
 }
 
+/** Returns the installed packages, each with its dependencies and the names that it provides. */
 function relatedPackages(): readonly RelatedPackage[] {
   const lines = queryPackages(`${FIELDS.map((field) => `\${${field}}`).join('\t')}\n`, []).split(
     '\n',

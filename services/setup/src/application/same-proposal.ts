@@ -30,7 +30,7 @@ const SYSTEM_PACKAGES = ['base-files', 'filesystem', 'systemd', 'koi'];
 const SHARED_DIRECTORY =
   /^\/etc\/(.*\.d|cron\..*|ssl|pki|security|apt|dpkg|ppp|udev|skel|init|dbconfig-common)$/;
 
-/** A package's file in one of these is its own. */
+/** A package's files directly in these directories count as its configuration. */
 const PLACES_OF_FILES = ['/etc', '/etc/default', '/etc/sysconfig'];
 
 const PACKAGES_MAX = 100;
@@ -50,7 +50,7 @@ function ownersOfFile(file: string, facts: ProposalFacts): readonly string[] {
   return [short, `/usr${short}`].flatMap((one) => ownersOf(one, facts));
 }
 
-/** Returns the package that has the directory or the nearest one above it, or after which one of these is named. */
+/** Returns the package that owns the directory or its nearest ancestor, or that has the name of one of them. */
 function ownerOfDirectory(directory: string, facts: ProposalFacts): readonly string[] {
   for (const path of pathsTo(directory).toReversed()) {
     if (objectionToComparedPath(path) !== undefined || path === '/var/www') break;
@@ -63,18 +63,22 @@ function ownerOfDirectory(directory: string, facts: ProposalFacts): readonly str
   return [];
 }
 
-/** Whether a directory of /etc is this package's: by its name, or because only its family has files directly in it. */
+/**
+ * Whether a directory of /etc belongs to this package: it has a similar name, or only packages with similar names have
+ * files directly in it.
+ */
 function isOwnDirectory(path: string, owner: string, facts: ProposalFacts): boolean {
   if (SHARED_DIRECTORY.test(path)) return false;
   if (stemOf(path.slice('/etc/'.length)) === stemOf(owner)) return true;
   const isDirectFile = (one: string) => dirname(one) === path && facts.kindOf(one) === 'file';
-  const fillers = [...facts.files].filter(([, list]) => list.some(isDirectFile));
+  const suppliers = [...facts.files].filter(([, list]) => list.some(isDirectFile));
   return (
-    fillers.some(([name]) => name === owner) &&
-    fillers.every(([name]) => stemOf(name) === stemOf(owner))
+    suppliers.some(([name]) => name === owner) &&
+    suppliers.every(([name]) => stemOf(name) === stemOf(owner))
   );
 }
 
+/** Returns a package's own files and directories in /etc, including its database login. */
 function configurationOf(owner: string, facts: ProposalFacts): readonly string[] {
   // Installation scripts make directories that no package lists.
   const candidates = [...(facts.files.get(owner) ?? []), `/etc/${owner.replace(/-core$/, '')}`];
@@ -109,6 +113,7 @@ function modulesOf(names: readonly string[], { files }: ProposalFacts): readonly
   return [...files].filter(([, list]) => list.some(isModule)).map(([name]) => name);
 }
 
+/** Returns the packages and paths that should be the same on all hosts for these units and directories. */
 export function proposeSame(facts: ProposalFacts): SameSetting {
   const isAllowed = (path: string) =>
     objectionToComparedPath(path) === undefined &&
@@ -119,7 +124,7 @@ export function proposeSame(facts: ProposalFacts): SameSetting {
     ...facts.units.flatMap(({ file }) => ownersOfFile(file, facts)),
     ...facts.directories.flatMap((directory) => ownerOfDirectory(directory, facts)),
   ].filter((name) => !SYSTEM_PACKAGES.includes(name));
-  // nginx-common has the unit, and nginx the program. Somebody's own unit may start a mere shell.
+  // nginx-common has the unit, and nginx the program. A unit that no package owns may only start a shell.
   const programOwners = facts.units.flatMap(({ file, programs }) => {
     const isPackaged = ownersOfFile(file, facts).some((name) => owners.includes(name));
     return programs

@@ -203,9 +203,10 @@ function noteStep(kind: NoteAction['kind'], { host, service }: Place): StepOf<No
   };
 }
 
-function riskOn(places: readonly Place[], comfort: string): readonly string[] {
+/** Returns the warning that files are replaced on these hosts, or none if there are no hosts. */
+function riskOn(places: readonly Place[], reassurance: string): readonly string[] {
   const hosts = [...new Set(places.map(({ host }) => host.name))].join(', ');
-  return hosts === '' ? [] : [`This replaces files on ${hosts}. ${comfort}`];
+  return hosts === '' ? [] : [`This replaces files on ${hosts}. ${reassurance}`];
 }
 
 /** Whether the host has the note of an earlier, interrupted copy for this service. */

@@ -63,6 +63,7 @@ export function scopesOn(executor: Requester, host: Host): Promise<Scopes> {
   return answerTo(executor, installationRequest(host, { kind: 'scopes' }), Scopes);
 }
 
+/** Describes how a host's packages differ from those of the master, which is named `from`. */
 function packageNotes(own: Manifest, master: Manifest, from: string): readonly string[] {
   return packageDifferences(own, master).flatMap(({ fullName: name, own: present, wanted }) => {
     if (present === undefined)
@@ -112,8 +113,8 @@ async function findRoute(
   return routeOf(path, here, there, linked);
 }
 
-/** Returns why a unit's file must not be copied without the rest of its directory, or undefined if it may. */
-async function checkDirectory(executor: Requester, transfer: FilesTransfer, route: Route) {
+/** Returns why a unit's program must not be copied without the rest of its directory, or undefined if it may. */
+async function objectionToLoneProgram(executor: Requester, transfer: FilesTransfer, route: Route) {
   const directory = applicationOf(route.source);
   if (directory === undefined) return undefined;
   const whole = { ...transfer, scope: { packages: [], paths: [directory], skipped: [] } };
@@ -152,6 +153,7 @@ export async function compareFiles(
     ),
   ];
 
+  /** Returns the parts of the copy for one path, or why it cannot be copied. */
   async function planPath(path: string): Promise<readonly CopyPart[] | string> {
     const isOfUnit = isOfUnits(path, scope);
     const otherwise = howToDrop(path, scope);
@@ -160,7 +162,9 @@ export async function compareFiles(
     if (changesOf(path, own, master).length === 0) return [];
     const route = await findRoute(executor, transfer, path, own, master);
     if (typeof route === 'string') return route;
-    const incomplete = isOfUnit ? await checkDirectory(executor, transfer, route) : undefined;
+    const incomplete = isOfUnit
+      ? await objectionToLoneProgram(executor, transfer, route)
+      : undefined;
     if (incomplete !== undefined) return incomplete;
     // The host may have a directory for the master's release already, which its first survey has not seen.
     const present = route.link

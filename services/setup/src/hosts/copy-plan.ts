@@ -14,16 +14,16 @@ import type { Route } from './copy-route.ts';
 /** A link in such a directory would start a unit on the standby. Surveys leave out only those of system units. */
 const ENABLES_A_UNIT = /^\/etc\/systemd\/.*\.(wants|requires|upholds)(\/|$)/;
 
-/** Returns the changes that make a host's path like the master's, or why there can be none. */
+/** Returns the changes that make a host's path equal to the master's, or why it cannot be copied. */
 export function changesOf(
   root: string,
   own: Manifest,
   master: Manifest,
 ): CopyPart['changes'] | string {
-  const unequal = packageDifferences(own, master).map(({ name }) => name);
-  // A package's programs are its manager's business.
+  const differingPackages = packageDifferences(own, master).map(({ name }) => name);
+  // If a package differs between the hosts, its files outside /etc are left to the package manager.
   const isCopied = ({ path, package: name = '' }: Entry) =>
-    !ENABLES_A_UNIT.test(path) && (isWithin(path, '/etc') || !unequal.includes(name));
+    !ENABLES_A_UNIT.test(path) && (isWithin(path, '/etc') || !differingPackages.includes(name));
   const differing = fileDifferences(own, master).filter(
     ({ entry }) => rootOf(entry.path, master.scope) === root,
   );
@@ -37,23 +37,25 @@ export function changesOf(
       .filter((one) => !isCopied(one) || !isInScope(one.path, master.scope))
       .map(({ path }) => path),
   ];
-  const inhabited = new Map(
+  const stayingWithin = new Map(
     staying.flatMap((path) => pathsTo(path).map((one) => [one, path] as const)),
   );
   const displacing = written
     .filter(({ entry }) => entry.kind !== 'directory')
     .map(({ entry }) => entry.path);
-  const survivor = displacing.map((path) => inhabited.get(path)).find(Boolean);
-  if (survivor !== undefined)
-    return `${shownPath(survivor)} is in the way, and koi does not remove what it does not compare: move it away`;
-  const going = new Set([
+  const obstacle = displacing.map((path) => stayingWithin.get(path)).find(Boolean);
+  if (obstacle !== undefined)
+    return `${shownPath(obstacle)} is in the way, and koi does not remove what it does not compare: move it away`;
+  const disappearing = new Set([
     ...displacing,
     ...copied.filter(({ kind }) => kind === 'extra').map(({ entry }) => entry.path),
   ]);
   const wanted = new Set(master.entries.map(({ path }) => path));
   const removed = own.entries.filter(
     ({ path }) =>
-      !wanted.has(path) && !inhabited.has(path) && pathsTo(path).some((one) => going.has(one)),
+      !wanted.has(path) &&
+      !stayingWithin.has(path) &&
+      pathsTo(path).some((one) => disappearing.has(one)),
   );
   return [
     ...written.map(({ entry }) => ({
@@ -65,7 +67,9 @@ export function changesOf(
   ].map((one) => ({ ...one, below: one.path.slice(root.length) }));
 }
 
-/** Returns the parts of a copy in their order. A release is complete before a link leads to it. */
+/**
+ * Returns the parts of a copy in their order. The link comes last, so that it never points to an incomplete release.
+ */
 export function partsOf(
   { source, target, parents, link }: Route,
   changes: CopyPart['changes'],

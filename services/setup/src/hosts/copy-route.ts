@@ -24,10 +24,12 @@ export interface Route {
 
 const DEPLOY = "deploy the master's release there, or name its link in same.paths";
 
+/** Returns the entry at `place` among the directories and links that lead to a path, or undefined if it is missing. */
 export function entryIn({ way }: Location, place: string): Entry | undefined {
   return way.find(({ path }) => path === place);
 }
 
+/** Returns why root must not read or write a path on one host, or undefined if it may. */
 function whyUnsafe(path: string, { host, untrusted, place, mount, way }: Side): string | undefined {
   const broken = way.find((one) => one.kind !== 'directory' && place.startsWith(`${one.path}/`));
   if (broken) return `${shownPath(broken.path)} does not lead to a directory on ${host}: repair it`;
@@ -43,7 +45,8 @@ function whyUnsafe(path: string, { host, untrusted, place, mount, way }: Side): 
   return objection && `it leads to ${shownPath(place)} on ${host}, which ${objection}`;
 }
 
-function whyUnlike(path: string, own: Side, master: Side): string | undefined {
+/** Returns how the mounts or links above a path differ between the hosts, or undefined if they match. */
+function layoutDifference(path: string, own: Side, master: Side): string | undefined {
   // The master may have lost its mount of a shared file system, or the host its mount of a disk.
   const isEmpty = !own.hasFiles && entryIn(own, own.place) !== undefined;
   if (own.mount === 'mounted' ? !master.mount : !own.mount && master.mount && isEmpty)
@@ -51,17 +54,17 @@ function whyUnlike(path: string, own: Side, master: Side): string | undefined {
       `it is a mount point only on ${own.mount ? own.host : master.host}: ` +
       'mount it on both hosts, or name the paths inside it in same.paths'
     );
-  // One file of a release would pass for all of it.
-  const hasOtherWay = entryIn(own, dirname(own.at))
+  // If the links lead to different releases, copying one file would make an old release look complete.
+  const hasOtherLinks = entryIn(own, dirname(own.at))
     ? own.at !== master.at && own.at !== path && master.at !== path
     : own.at !== path || master.at !== path;
-  if (!hasOtherWay) return undefined;
+  if (!hasOtherLinks) return undefined;
   return `a link above it does not lead to ${shownPath(dirname(master.at))} on ${own.host}: ${DEPLOY}`;
 }
 
 /**
- * Returns the route for a path, or why there is none, with the remedy. `linked`: where the text of the master's link
- * leads on the other host. Undefined: the path is no link on the master.
+ * Returns the route for a path, or why there is none, with the remedy. If the path is a link on the master, `linked`
+ * says where the same link would lead on the other host.
  */
 export function routeOf(
   path: string,
@@ -69,7 +72,8 @@ export function routeOf(
   master: Side,
   linked: Location | undefined,
 ): Route | string {
-  const objection = whyUnsafe(path, master) ?? whyUnsafe(path, own) ?? whyUnlike(path, own, master);
+  const objection =
+    whyUnsafe(path, master) ?? whyUnsafe(path, own) ?? layoutDifference(path, own, master);
   if (objection !== undefined) return objection;
   const [before, after] = [entryIn(own, own.at), entryIn(master, master.at)];
   const source = master.place;
@@ -78,17 +82,18 @@ export function routeOf(
   const parents = entryIn(own, dirname(own.at)) ? [] : above(path, own);
   const staysInPlace = before !== undefined && (before.kind !== 'link' || own.place === source);
   if (linked === undefined || after === undefined || staysInPlace) {
-    // A directory may have been moved to another disk. A linked file is somebody else's, such as a package's default.
+    // A directory may have been moved to another disk. A link to a file usually points to a package's default.
     const isMoved = after?.kind === 'directory' && entryIn(own, own.place)?.kind === 'directory';
     if (before?.kind === 'link' && after?.kind !== 'link' && !isMoved)
       return `it is a link only on ${own.host}: remove that link`;
     return { source, target: own.place, parents };
   }
-  // Writing through the host's link would spoil the release that it has, which a rollback may need.
+  // Writing through the host's link would overwrite its present release, which a rollback may need.
   const further = above(source, linked).filter((one) => !parents.includes(one));
-  const isPartOfMore = further.length > 0 && (before || entryIn(master, source)?.kind === 'file');
+  const wouldBeIncomplete =
+    further.length > 0 && (before || entryIn(master, source)?.kind === 'file');
   const isReached = linked.place === source && entryIn(linked, source)?.kind !== 'link';
-  if (isPartOfMore || !isReached)
+  if (wouldBeIncomplete || !isReached)
     return `the master's link would not lead to a complete ${shownPath(source)} on ${own.host}: ${DEPLOY}`;
   const link = { source: master.at, target: own.at, changes: [{ below: '', before, after }] };
   return { source, target: source, parents: [...parents, ...further], link };

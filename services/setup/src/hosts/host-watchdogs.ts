@@ -73,7 +73,7 @@ export function slowServiceWarnings(cluster: Cluster, times: ProtocolTimes): rea
       if (demotion === undefined || neededGrace === undefined) return [];
       return { name, service, demotion: durationMs(demotion), needed: durationMs(neededGrace) };
     });
-  // One demoteGrace has to do for all.
+  // All hosts and groups share one demoteGrace.
   const enough = Math.max(...found.map(({ needed }) => needed));
   return found.map(({ name, ...slow }) => {
     const danger = describeSlowTakedown(name, slow, times.demoteGrace);

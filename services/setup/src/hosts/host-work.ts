@@ -191,7 +191,7 @@ export interface Executor extends Requester {
    * not complete yet.
    */
   machine(host: Host): Promise<{ readonly isVirtual: boolean; readonly hasTiming: boolean }>;
-  /** The packages that a host has, which needs no koi for that. */
+  /** Lists a host's packages. This works without koi on that host. */
   packages(host: Host): Promise<HostPackages>;
   /** The cluster for people or as JSON, with the exit code of `koi-admin get-cluster --check`. */
   status(host: Host, format: GeneralOptions['output']): Promise<ShellResult>;

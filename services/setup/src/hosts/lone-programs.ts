@@ -1,5 +1,5 @@
-// Keeps a copy from passing a unit's program off as its whole application. A host with the master's
-// /opt/shop/bin/server, and with nothing else of /opt/shop or an older release of it, would count as READY.
+// Prevents a copy of a unit's program without the rest of its application. Otherwise a host would count as READY with
+// the master's /opt/shop/bin/server, although the rest of /opt/shop is missing or outdated.
 import { dirname } from 'node:path';
 import { fileDifferences } from '@koi/lib/installation/differences';
 import { type Manifest, shownPath } from '@koi/lib/installation/manifest';
@@ -7,12 +7,12 @@ import { isInScope, type Scope } from '@koi/lib/installation/scope';
 import { SHARED_DIRECTORIES } from '@koi/lib/settings/same-setting';
 
 /** Besides the system's directories, these hold the units or programs of any application. */
-const OF_ANYBODY =
+const SHARED_PLACES =
   /\/systemd(\/|$)|^\/etc\/(containers|cron)|^\/usr\/local\/[^/]+$|^\/home\/[^/]+$/;
 
 /** Returns the directory of the application to which a unit's file belongs, or undefined if it stands alone. */
 export function applicationOf(file: string): string | undefined {
-  const isShared = (path: string) => SHARED_DIRECTORIES.includes(path) || OF_ANYBODY.test(path);
+  const isShared = (path: string) => SHARED_DIRECTORIES.includes(path) || SHARED_PLACES.test(path);
   const directory = dirname(file).replace(/(?<=.)\/s?bin$/, '');
   return isShared(directory) || directory === '/var/www' ? undefined : directory;
 }

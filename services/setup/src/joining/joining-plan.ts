@@ -40,7 +40,7 @@ export interface JoiningSteps {
 
 type Reported = ReturnType<typeof groupsIn>[number]['runners'][number]['services'];
 
-/** A host that the new one is to be like, with those of its services that the new host gets. */
+/** The host whose packages and files are copied, with those of its services that the new host gets. */
 interface Model {
   readonly master: Host;
   readonly services: Reported;
@@ -87,7 +87,7 @@ async function databasesOf(executor: Executor, { master, services }: Model) {
   return found;
 }
 
-/** Asks both hosts for their packages. */
+/** Compares the packages of the master and the new host, and returns those to install. */
 async function offerOf(
   executor: Executor,
   { master, host }: { readonly master: Host; readonly host: Host },
@@ -99,8 +99,8 @@ async function offerOf(
 }
 
 /**
- * Returns whether the offer is taken. Throws if the user declines, or cannot be asked about packages that the host
- * lacks. A script that has installed other versions itself continues with them.
+ * Returns whether to install the offered packages. Throws if the user declines, or if the host lacks a package and
+ * nobody can be asked. Without a terminal, a host that only has other versions keeps them.
  */
 async function isAccepted(
   session: CommandRun,
@@ -123,6 +123,7 @@ function joiningStep(host: Host, body: JoiningRequest, title: string): Step {
   return { kind: 'prepare-host', host, body, title };
 }
 
+/** Returns the steps that give the new host the packages and files of one group's master. */
 async function stepsFor(
   executor: Executor,
   session: CommandRun,

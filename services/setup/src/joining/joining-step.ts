@@ -18,7 +18,7 @@ export const run: Run = async (session, [json = '']) => {
   if (request.packages.length === 0) return;
   const say = (text: string) => session.terminal.out(`${text}\n`);
   for (const warning of await installMasterPackages(request.packages)) say(warning);
-  // The host had no data a moment ago, so these are the packages' own.
+  // The host had no data a moment ago, so the installation has just created these.
   for (const data of await ownData()) {
     const note = await moveAway(data);
     if (note === undefined) throw refusalOf(name, request.master, [data]);

@@ -1,4 +1,4 @@
-// Installs the master's packages on this host, in the master's versions if they can still be had. Debian drops a
+// Installs the master's packages on this host, in the master's versions if those are still available. Debian drops a
 // version soon after the next one, and a host with a newer version is better than none.
 import { installedPackages, packageManager } from '@koi/lib/installation/installed-packages';
 import type { WantedPackage } from '@koi/lib/services/joining-request';

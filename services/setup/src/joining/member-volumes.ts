@@ -46,6 +46,7 @@ export async function volumesOn(
   return volumes.filter(({ written }) => listIn(written, 'hosts').includes(name));
 }
 
+/** Returns the host on which the volume is promoted, or undefined if there is none. */
 function masterOf({ cluster, members }: Survey, service: InstalledService) {
   const group = cluster && groupsIn(cluster).find((one) => one.group === service.group);
   const isPromoted = group?.runners
@@ -95,7 +96,8 @@ export async function joiningVolumeSteps(
 }
 
 /**
- * Throws if a working host would take a copy away. For a lost host, it returns warnings, since it has to be replaced.
+ * Throws if the host to remove still works and has a copy of a volume. If the host is lost, returns a warning for each
+ * volume that is left with one copy.
  */
 export function removalRemarks(
   volumes: readonly InstalledService[],

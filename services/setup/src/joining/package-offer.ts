@@ -19,26 +19,50 @@ export const NO_OFFER: PackageOffer = {
   held: [],
 };
 
+type Versions = HostPackages['versions'];
+type Packages = readonly WantedPackage[];
+
+function isNamed({ role }: WantedPackage): boolean {
+  return role === 'named';
+}
+
+function hasOtherVersion(versions: Versions, { name, version }: WantedPackage): boolean {
+  return versions.has(name) && versions.get(name) !== version;
+}
+
+/** Dependencies are installed only together with a named package. Otherwise the host stays as it is. */
+function ifAnyIsNamed(packages: Packages): Packages {
+  return packages.some(isNamed) ? packages : [];
+}
+
+function serversToInstall(versions: Versions, wanted: Packages): Packages {
+  return ifAnyIsNamed(wanted.filter(({ name }) => !versions.has(name)));
+}
+
+/** `held`: the packages that keep their version. Those that are built together with them are left out too. */
+function applicationsToInstall(versions: Versions, wanted: Packages, held: Packages): Packages {
+  const isHeld = (one: WantedPackage) =>
+    one.usesDatabase && held.some(({ version }) => version === one.version);
+  const isLacking = (one: WantedPackage) =>
+    !versions.has(one.name) || (one.role !== 'needed' && hasOtherVersion(versions, one));
+  return ifAnyIsNamed(wanted.filter((one) => isLacking(one) && !isHeld(one)));
+}
+
 /**
- * Returns what a host lacks of the master's packages. A database server that it has stays as it is. So does an
- * application whose upgrade would migrate a database: the host has none, or one that is not the cluster's.
+ * Returns the master's packages that a host should get. It never upgrades an installed database server, or an
+ * application that would migrate its database: a new host cannot write to the cluster's database.
  */
 export function offerFor({ manager, versions }: HostPackages, wanted: PackageSets): PackageOffer {
   if (manager !== wanted.manager) return NO_OFFER;
   const isMissing = ({ name }: WantedPackage) => !versions.has(name);
-  const differs = (one: WantedPackage) => !isMissing(one) && versions.get(one.name) !== one.version;
-  const isNamed = ({ role }: WantedPackage) => role === 'named';
-  const held = wanted.applications.filter((one) => one.usesDatabase && differs(one));
-  const isHeld = (one: WantedPackage) =>
-    one.usesDatabase && held.some(({ version }) => version === one.version);
-  // Without a named package to install, the host is as its administrator has made it.
-  const ifAnyNamed = (list: readonly WantedPackage[]) => (list.some(isNamed) ? list : []);
-  const servers = ifAnyNamed(wanted.servers.filter(isMissing));
-  const applications = ifAnyNamed(
-    wanted.applications
-      .filter((one) => isMissing(one) || (one.role !== 'needed' && differs(one)))
-      .filter((one) => !isHeld(one) && !servers.some(({ name }) => name === one.name)),
+  const held = wanted.applications.filter(
+    (one) => one.usesDatabase && hasOtherVersion(versions, one),
   );
+  const servers = serversToInstall(versions, wanted.servers);
+  const others = wanted.applications.filter(
+    (one) => !servers.some(({ name }) => name === one.name),
+  );
+  const applications = applicationsToInstall(versions, others, held);
   const named = [...servers, ...applications].filter(isNamed);
   return {
     servers,

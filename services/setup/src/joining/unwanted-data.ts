@@ -19,7 +19,10 @@ export interface OwnData {
   readonly server: FoundServer;
 }
 
-/** Returns the servers of these services that have data which koi has never managed. `services`: that directory. */
+/**
+ * Returns this host's servers for these databases whose data koi has never managed. `services` is the services
+ * directory.
+ */
 export async function findOwnData(
   services: string,
   databases: readonly JoinedDatabase[],
@@ -36,7 +39,7 @@ export async function findOwnData(
   return found;
 }
 
-/** Returns the refusal of a host with these data. */
+/** Returns the error for a host that cannot join, because the master's data would overwrite its own. */
 export function refusalOf(name: string, master: string, all: readonly OwnData[]) {
   const placed = all.map(({ kind, server }) => ({ kind, server, host: { name } }));
   return refused(
@@ -49,8 +52,8 @@ export function refusalOf(name: string, master: string, all: readonly OwnData[])
 }
 
 /**
- * Stops a server, and moves its data next to their directory. The caller has seen that a package has just created them.
- * Returns a sentence for the user, or undefined if the directory is an unusual one, and nothing was done.
+ * Stops a server that a package has just set up, and moves its data to DIRECTORY.old. Returns a sentence for the user.
+ * Returns undefined, and changes nothing, if the directory or the server's start is unusual.
  */
 export async function moveAway({ kind, server }: OwnData): Promise<string | undefined> {
   const { key, directory, contents } = server;

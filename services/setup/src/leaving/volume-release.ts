@@ -13,7 +13,7 @@ import { mountsOf } from '../volumes/directory-users.ts';
 import { faultOf, hasEntries } from '../volumes/mount-point.ts';
 import { volumeIn } from '../volumes/standby-steps.ts';
 import { changeMetadata } from '../volumes/volume-creation.ts';
-import { erasingOf, requireIdle, stateOf } from '../volumes/volume-rules.ts';
+import { eraseCommandFor, requireIdle, stateOf } from '../volumes/volume-rules.ts';
 import type { LeavingService, Release } from './service-release.ts';
 
 const FSTAB = '/etc/fstab';
@@ -125,7 +125,7 @@ export const VOLUME: Release = {
     const copy = `${device} on ${leaver.host} keeps its copy, which is no longer updated`;
     return [
       ...(isCopy
-        ? [`${copy}. To free the device, run this on that host: ${erasingOf(device)}`]
+        ? [`${copy}. To free the device, run this on that host: ${eraseCommandFor(device)}`]
         : []),
       `${directory} stays empty and immutable on ${leaver.host}. ` +
         `To use it again, run this on that host: chattr -i ${directory}`,

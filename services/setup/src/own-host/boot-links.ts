@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
 import { runOrThrow } from './local-programs.ts';
 
-/** Returns a sentence for the user, or none if there was nothing to do. The script describes the actions. */
+/**
+ * Runs the agent's script `boot-links`, which describes these actions. Returns its sentence for the user, or none if
+ * there was nothing to do.
+ */
 export function changeBootLinks(
   action: 'disable' | 'restore' | 'forget',
   unit: string,

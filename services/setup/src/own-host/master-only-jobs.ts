@@ -38,7 +38,7 @@ export function masterOnlyFile(service: string): string | undefined {
   return existsSync(file) && RECOMMENDED.test(readFileSync(file, 'utf8')) ? file : undefined;
 }
 
-/** Removes that file. Returns its path, or undefined if there was none. */
+/** Removes the drop-in that `masterOnlyFile` finds. Returns its path, or undefined if there was none. */
 export function removeMasterOnly(service: string): string | undefined {
   const file = masterOnlyFile(service);
   if (file === undefined) return undefined;

@@ -42,7 +42,10 @@ interface Wish {
   readonly present?: string | undefined;
 }
 
-/** Returns the name for koi.yaml. A number may change with a boot. A symbolic link is kept, as its owner's choice. */
+/**
+ * Returns the device's name for koi.yaml. A numbered name is replaced, since the number may change at a boot. A
+ * symbolic link is kept, because the administrator has chosen it.
+ */
 export function nameToStore(device: string, lastingName = ''): string {
   return lastingName !== '' && isNumbered(device) ? lastingName : device;
 }

@@ -12,7 +12,7 @@ import { syncDirectory, syncTree } from './file-contents.ts';
 import type { Parcel } from './restore-request.ts';
 import { EXPIRY, keptIn, newKeptEntry } from './shelves.ts';
 
-/** The places that belong to one journey of a parcel. Their paths lead through open directories. */
+/** The places that belong to one transfer of a parcel. Their paths lead through open directories. */
 export interface Arrival {
   /** The live directory. */
   readonly top: string;
@@ -48,7 +48,7 @@ function remove(path: string): void {
   runOrThrow(['rm', '-rf', '--one-file-system', path]);
 }
 
-/** Opens the places of a parcel's journey for the duration of `work`. */
+/** Opens the places of a parcel's transfer for the duration of `work`. */
 export function withArrival<Result>(
   { directory }: Parcel,
   id: string,

@@ -29,7 +29,7 @@ export function dropReceived(state: string, parcel: Parcel, receipt: string): vo
   removeEmptyParents(state, parcel);
 }
 
-/** Moves entries to `kept`, where their week begins now. */
+/** Moves entries from `aside` to `kept`, where koi deletes them a week from now. */
 export function dismissEntries(state: string, entries: readonly string[]): void {
   for (const name of entries)
     unless(['ENOENT'], () => renameSync(bytesOf(`${state}/aside/${name}`), newKeptEntry(state)));

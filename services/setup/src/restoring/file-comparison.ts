@@ -85,7 +85,10 @@ export function* compare(place: Place, maildir?: string): Generator<Finding> {
   yield { ...place, result: 'visited', names: [] };
 }
 
-/** A database is added whole or not at all. Its copies stay together, because a log is useless without its database. */
+/**
+ * Compares the files of one SQLite database. They are added together or not at all, because a log is useless without
+ * its database. `parts` has all possible names, and `own` those among the copies.
+ */
 function compareDatabase(
   { live, copy }: Place,
   parts: readonly string[],

@@ -29,7 +29,10 @@ export function addAll({ live, copy, names }: Finding): boolean {
   return false;
 }
 
-/** Replaces the file `to` if it is still in this version, which moves to `former`. Returns whether it has. */
+/**
+ * Replaces the file `to` with `from`, unless it has changed since `version`. The replaced file moves to `former`.
+ * Returns whether it was replaced.
+ */
 export function replace(from: string, to: string, version: string, former: string): boolean {
   syncTree(from);
   if (versionOf(to) !== version) return false;

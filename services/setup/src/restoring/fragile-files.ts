@@ -56,7 +56,10 @@ export function mixesRepositories(live: string, copy: string, below: string): bo
   );
 }
 
-/** Returns a test for the names in a live directory that are a mailbox's index, or that only its index may hand out. */
+/**
+ * Returns a test for whether a name in a live directory belongs to a mailbox's index, or to a mail that the index has
+ * numbered.
+ */
 export function mailboxPartsIn(names: readonly string[]): (name: string) => boolean {
   const isIndex = (name: string) => MAILBOX_INDEXES.some((pattern) => pattern.test(name));
   const hasIndex = names.some(isIndex);

@@ -12,9 +12,9 @@ import { FileList, shownPath } from './file-list.ts';
 import { addAll, replace, versionOf } from './file-merge.ts';
 import type { Obstacle, Parcel, RestoreAnswer } from './restore-request.ts';
 
-type Fate = Obstacle | 'added' | 'replaced' | 'equal';
+type Outcome = Obstacle | 'added' | 'replaced' | 'equal';
 
-const HEADINGS: ReadonlyMap<Fate, string> = new Map([
+const HEADINGS: ReadonlyMap<Outcome, string> = new Map([
   ['added', 'added'],
   ['replaced', 'replaced'],
   ['equal', 'already on the master'],
@@ -25,7 +25,7 @@ const HEADINGS: ReadonlyMap<Fate, string> = new Map([
   ['mailbox', 'not restored, because that could damage a mailbox'],
 ]);
 
-/** Yields the findings of all times, each with the absolute path of its live directory. */
+/** Compares each entry of a parcel with the live files, and yields the findings with their absolute paths. */
 function* findingsOf({ top, stage }: Arrival, { directory, times, files }: Parcel) {
   const copyOf = (time: string) => `${stage}/${time}${rawOf(directory)}`;
   if (sizeOf(...times.map(copyOf)).files !== files || !times.every((one) => statusOf(copyOf(one))))
@@ -74,11 +74,14 @@ function* treeAt(top: string, below: string): Generator<string> {
   yield below;
 }
 
-function isObstacle(fate: Fate): fate is Obstacle {
-  return fate !== 'added' && fate !== 'replaced' && fate !== 'equal';
+function isObstacle(outcome: Outcome): outcome is Obstacle {
+  return outcome !== 'added' && outcome !== 'replaced' && outcome !== 'equal';
 }
 
-/** Adds what the master lacks, and replaces what was offered. Everything on the receipt is then on this host's disk. */
+/**
+ * Adds the files that the master lacks, and replaces those that the user has confirmed. The receipt lists only files
+ * that are on this host's disk.
+ */
 export function mergeParcel(
   arrival: Arrival,
   parcel: Parcel,
@@ -87,7 +90,7 @@ export function mergeParcel(
   const offer = new Map<string, string>(
     existsSync(`${stage}.offer`) ? JSON.parse(readFileSync(`${stage}.offer`, 'utf8')) : [],
   );
-  function carryOut(finding: Finding, time: string, path: string): Fate | 'visited' {
+  function carryOut(finding: Finding, time: string, path: string): Outcome | 'visited' {
     const { result, live, copy, names } = finding;
     if (result === 'missing') return addAll(finding) ? 'added' : 'differs';
     if (result !== 'differs') return result;
@@ -98,27 +101,27 @@ export function mergeParcel(
       ? 'replaced'
       : 'differs';
   }
-  const lists = new Map<Fate, FileList>();
+  const lists = new Map<Outcome, FileList>();
   const receipt: string[] = [];
   for (const { time, path, ...finding } of findingsOf(arrival, parcel)) {
     const { live, copy, names } = finding;
     const files = names.flatMap((name) => [...filesAt(copy, `/${name}`)]);
     const tree = names.flatMap((name) => [...treeAt(copy, `/${name}`)]);
-    const fate = carryOut(finding, time, path);
-    if (fate === 'visited') {
+    const outcome = carryOut(finding, time, path);
+    if (outcome === 'visited') {
       syncDirectory(live);
       receipt.push(`${time}${path}\0`);
       continue;
     }
-    const list = lists.get(fate) ?? new FileList();
-    lists.set(fate, list);
+    const list = lists.get(outcome) ?? new FileList();
+    lists.set(outcome, list);
     for (const { below } of files) list.add(path + below);
-    if (!isObstacle(fate)) for (const below of tree) receipt.push(`${time}${path}${below}\0`);
+    if (!isObstacle(outcome)) for (const below of tree) receipt.push(`${time}${path}${below}\0`);
   }
   syncTree(kept);
   writeFileSync(`${stage}.receipt`, receipt.join(''), 'latin1');
   return {
-    notes: [...HEADINGS].flatMap(([fate, heading]) => lists.get(fate)?.lines(heading) ?? []),
+    notes: [...HEADINGS].flatMap(([outcome, heading]) => lists.get(outcome)?.lines(heading) ?? []),
     obstacles: [...lists.keys()].filter(isObstacle),
   };
 }

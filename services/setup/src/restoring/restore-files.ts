@@ -24,9 +24,9 @@ import {
   copyStep,
   dismissSteps,
   type Find,
-  journeysOf,
   mergeSteps,
   type RestoreOptions,
+  transfersOf,
 } from './restore-plan.ts';
 import { reportFinds, reportLeftovers } from './restore-report.ts';
 import { ServiceRestore } from './service-restore.ts';
@@ -66,16 +66,16 @@ async function dismiss(
 }
 
 /** Copies all parcels before it changes a live file, so that one question covers all replacements. */
-async function bring(
+async function restoreParcels(
   session: CommandRun,
   restore: ServiceRestore,
   finds: readonly Find[],
   { replace, yes, dryRun }: RestoreOptions,
 ): Promise<void> {
-  const journeys = journeysOf(finds);
-  await restore.take(journeys.map((journey) => copyStep(restore, journey)));
+  const transfers = transfersOf(finds);
+  await restore.take(transfers.map((transfer) => copyStep(restore, transfer)));
   let isOffered = false;
-  for (const { host, parcel, id } of replace && !dryRun ? journeys : []) {
+  for (const { host, parcel, id } of replace && !dryRun ? transfers : []) {
     const { notes } = await restore.ask(restore.master, { step: 'compare', parcel, id });
     if (notes.length === 0) continue;
     isOffered = true;
@@ -87,7 +87,7 @@ async function bring(
     ];
     await confirmByTyping(session, { word: 'replace', needs: '--replace', risks });
   }
-  await restore.take(journeys.flatMap((journey) => mergeSteps(restore, journey)));
+  await restore.take(transfers.flatMap((transfer) => mergeSteps(restore, transfer)));
 }
 
 /** Restores one service's files. Returns why some hosts may have more. */
@@ -133,7 +133,7 @@ async function restoreService(
   for (const host of hosts) await tidy(host);
   if (options.dismiss) await dismiss(session, restore, finds, options);
   else {
-    await bring(session, restore, finds, options).catch(async (error: unknown) => {
+    await restoreParcels(session, restore, finds, options).catch(async (error: unknown) => {
       await tidy(restore.master).catch((cause: unknown) =>
         printNotes(session, [
           `copies may remain on ${restore.master.name} until you run this command again: ${messageOf(cause)}`,

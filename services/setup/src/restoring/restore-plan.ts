@@ -25,15 +25,18 @@ export interface RestoreOptions extends SurveyOptions {
 export type Find = RestoreAnswer & { readonly host: Member };
 
 /** A parcel on its way from a host to the master. */
-interface Journey {
+interface Transfer {
   readonly host: Member;
   readonly parcel: Parcel;
   readonly id: string;
 }
 
-/** The latest parcel comes first, so its version is added if several hosts have a file that the master lacks. */
-export function journeysOf(finds: readonly Find[]): readonly Journey[] {
-  const latestOf = ({ parcel }: Journey) => parcel.times[0] ?? '';
+/**
+ * Returns a transfer for each parcel. The latest comes first, so its version is added if several hosts have a file that
+ * the master lacks.
+ */
+export function transfersOf(finds: readonly Find[]): readonly Transfer[] {
+  const latestOf = ({ parcel }: Transfer) => parcel.times[0] ?? '';
   return finds
     .flatMap(({ host, parcels }) =>
       parcels.map((parcel) => ({ host, parcel, id: randomBytes(8).toString('hex') })),
@@ -41,8 +44,11 @@ export function journeysOf(finds: readonly Find[]): readonly Journey[] {
     .toSorted((one, other) => latestOf(other).localeCompare(latestOf(one), 'en'));
 }
 
-/** tar does not notice an archive that ends between two files. So the merge waits until this pipe has succeeded. */
-export function copyStep(restore: ServiceRestore, { host, parcel, id }: Journey): StepOf<Work> {
+/**
+ * Returns the step that copies a parcel to the master. Merging is a separate step, because tar does not notice an
+ * archive that was cut off between two files.
+ */
+export function copyStep(restore: ServiceRestore, { host, parcel, id }: Transfer): StepOf<Work> {
   const amount = `${countOfFiles(parcel.files)} (${formatBytes(BigInt(parcel.bytes))})`;
   return {
     kind: 'request',
@@ -53,9 +59,10 @@ export function copyStep(restore: ServiceRestore, { host, parcel, id }: Journey)
   };
 }
 
+/** Returns the steps that merge a parcel into the live files, and then remove the restored files from `aside`. */
 export function mergeSteps(
   restore: ServiceRestore,
-  { host, parcel, id }: Journey,
+  { host, parcel, id }: Transfer,
 ): readonly StepOf<Work>[] {
   const { master } = restore;
   const merge: StepOf<Work> = {
@@ -73,7 +80,7 @@ export function mergeSteps(
   return parcel.shelf === 'aside' ? [merge, drop] : [merge];
 }
 
-/** The steps name the entries that were shown, so whatever the agent sets aside later stays there. */
+/** Returns the steps that move the listed entries to `kept`. Whatever the agent sets aside later stays in `aside`. */
 export function dismissSteps(
   restore: ServiceRestore,
   { host, entries }: Find,

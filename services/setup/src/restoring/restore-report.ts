@@ -31,6 +31,7 @@ export async function reportFinds(
   }
 }
 
+/** Says which files were not restored, and what the user can do about them. */
 export async function reportLeftovers(
   restore: ServiceRestore,
   finds: readonly Find[],

@@ -1,4 +1,4 @@
-// Finds the files that this host has set aside or kept. The agent may add a new time at any moment, but the files of
+// Finds the files that this host has set aside or kept. The agent may add a new entry at any moment, but the files of
 // one directory appear there together, and never change.
 
 import { rawOf } from '@koi/lib/base/raw-path';
@@ -9,7 +9,7 @@ import { FileList } from './file-list.ts';
 import { ENTRIES_MAX, type Parcel, type RestoreAnswer, type Selection } from './restore-request.ts';
 import { shelvesIn } from './shelves.ts';
 
-/** So many of the latest entries of a shelf are named. */
+/** How many of a shelf's latest entries are listed by name. */
 const NAMED_MAX = 5;
 
 /** Returns the entries of a shelf that have one of these directories, the latest first. */
@@ -57,6 +57,7 @@ function describeKept(shelf: string, directories: readonly string[]): readonly s
   return more > 0 ? [...named, `and ${more} more in ${shelf}`] : named;
 }
 
+/** Returns the selected files as parcels, and lists the other files that this host has set aside or kept. */
 export function surveyShelves(
   state: string,
   directories: readonly string[],

@@ -36,8 +36,9 @@ function readBlock(device: string, index: number): Buffer {
   );
 }
 
+/** Reads DRBD's metadata at the end of a device. Returns undefined if there is none. */
 function metadataOf(device: string, bytes: number): DeviceFacts['metadata'] {
-  // An unreadable device must not pass for a blank one.
+  // An unreadable device must not be mistaken for a blank one.
   readBlock(device, 0);
   const block = readBlock(device, Math.floor(bytes / BLOCK_BYTES) - 1);
   if (!MAGICS.includes(block.readUInt32BE(AT.magic))) return undefined;
@@ -49,6 +50,7 @@ function metadataOf(device: string, bytes: number): DeviceFacts['metadata'] {
   };
 }
 
+/** Returns the signatures of the file systems, partition tables and other data on a device. */
 function signaturesOf(device: string): DeviceFacts['signatures'] {
   const lines = runOrThrow(['wipefs', '--no-act', '--noheadings', '--output', 'TYPE,UUID', device]);
   const found = lines
@@ -73,8 +75,11 @@ export function numberOf(device: string): string {
   return runOrThrow(['mountpoint', '--devno', device]);
 }
 
-/** Returns the loop device that uses a device, or the disk of which it is a partition. Nothing else shows that. */
-function loopOver(folder: string): string | undefined {
+/**
+ * Returns the name of a loop device that is backed by this device or by its whole disk. The kernel lists no such loop
+ * device as a holder. `folder` is the device's directory in /sys.
+ */
+function loopDeviceOn(folder: string): string | undefined {
   const disk = existsSync(`${folder}/partition`) ? [`${folder}/..`] : [];
   const numbers = [folder, ...disk].map((one) => readFileSync(`${one}/dev`, 'utf8').trim());
   return readdirSync('/sys/block').find((name) => {
@@ -84,13 +89,14 @@ function loopOver(folder: string): string | undefined {
   });
 }
 
+/** Returns how a device is in use, as the words after its name, or undefined if it is idle. */
 function useOf(device: string, number: string): string | undefined {
   const folder = `/sys/dev/block/${number}`;
   const mount = mountsOf().find((one) => one.number === number);
   if (mount !== undefined) return `is mounted at ${mount.target}`;
   const holders = readdirSync(`${folder}/holders`);
   if (holders.length > 0) return `is in use by ${holders.join(', ')}`;
-  const loop = loopOver(folder);
+  const loop = loopDeviceOn(folder);
   if (loop !== undefined) return `is in use by /dev/${loop}`;
   if (readdirSync(folder).some((name) => existsSync(`${folder}/${name}/partition`)))
     return 'has partitions';

@@ -6,13 +6,16 @@ import { isWithin } from '@koi/lib/services/file-directories';
 import type { User } from '../hosts/volume-request.ts';
 import { unless } from '../own-host/user-files.ts';
 
-/** A process may end at any moment, and a kernel thread lacks most entries. */
-function ofProcess<Result>(read: () => Result): Result | undefined {
+/**
+ * Returns the result of reading from /proc, or undefined if the process has ended, or lacks that entry as a kernel
+ * thread does.
+ */
+function ifReadable<Result>(read: () => Result): Result | undefined {
   return unless(['ENOENT', 'ESRCH', 'EINVAL', 'EACCES', 'EPERM'], read);
 }
 
 function textOf(pid: string, name: string): string {
-  return ofProcess(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? '';
+  return ifReadable(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? '';
 }
 
 /** Returns the mounts that a process sees. `root`: the directory of the file system that appears at `target`. */
@@ -27,24 +30,24 @@ export function mountsOf(pid = 'self') {
 }
 
 function openPathsOf(pid: string): readonly string[] {
-  const descriptors = ofProcess(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  const descriptors = ifReadable(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
   const links = ['cwd', 'root', 'exe', ...descriptors.map((one) => `fd/${one}`)];
   return [
-    ...links.flatMap((link) => ofProcess(() => readlinkSync(`/proc/${pid}/${link}`)) ?? []),
+    ...links.flatMap((link) => ifReadable(() => readlinkSync(`/proc/${pid}/${link}`)) ?? []),
     ...(textOf(pid, 'maps').match(/(?<= )\/.*/g) ?? []),
   ];
 }
 
 /** Returns the processes that have something at or below `path` open, mapped, or mounted as in a container. */
 export function usersOf(path: string): readonly User[] {
-  const home = mountsOf()
+  const ownMount = mountsOf()
     .filter(({ target }) => isWithin(path, target))
     .toSorted((one, other) => one.target.length - other.target.length)
     .at(-1);
-  const inner = home && join(home.root, relative(home.target, path));
+  const inner = ownMount && join(ownMount.root, relative(ownMount.target, path));
   const hasMounted = (pid: string) =>
     inner !== undefined &&
-    mountsOf(pid).some(({ number, root }) => number === home?.number && isWithin(root, inner));
+    mountsOf(pid).some(({ number, root }) => number === ownMount?.number && isWithin(root, inner));
   return readdirSync('/proc')
     .filter((pid) => /^\d+$/.test(pid) && Number(pid) !== process.pid)
     .filter((pid) => openPathsOf(pid).some((one) => isWithin(one, path)) || hasMounted(pid))

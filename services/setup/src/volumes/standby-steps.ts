@@ -5,7 +5,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import type { Host } from '../hosts/shell-host.ts';
 import { type Place, type Volume, type VolumeFacts, volumeStep } from '../hosts/volume-request.ts';
 import { GLOBAL_FILE } from './drbd-tools.ts';
-import { stateOf, withoutMaster } from './volume-rules.ts';
+import { noMasterFailure, stateOf } from './volume-rules.ts';
 
 export function placeIn(settings: Written): Place {
   return { device: textIn(settings, 'device'), directory: tidyPath(textIn(settings, 'directory')) };
@@ -40,7 +40,7 @@ export function sizeOnMaster(
   master: { readonly name: string; readonly facts: VolumeFacts } | undefined,
   { device, volume }: Volume,
 ): number {
-  if (master === undefined) throw withoutMaster(device);
+  if (master === undefined) throw noMasterFailure(device);
   if (stateOf(master.facts, volume) === 'live') return master.facts.device.bytes;
   throw refused(
     `${device} on the master ${master.name} does not have the volume's data, and koi never prepares a master's disk`,

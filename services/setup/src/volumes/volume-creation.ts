@@ -34,8 +34,9 @@ import {
 const PRIVATE_PLACE = '/run/koi-drbd-copy';
 
 /**
- * Its arguments are the device, the private place and the source. What an interrupted copy has left is removed first,
- * since the application may have deleted those files meanwhile. Without a source, they may be the only copy.
+ * The script that copies the files. Its arguments are the device, the private mount point and the source. It first
+ * removes what an interrupted copy has left, since the application may have deleted those files meanwhile. If the
+ * source is empty, it stops instead, because they may be the only copy.
  */
 const COPY = `
 mount -t ext4 "$1" "$2"
@@ -54,7 +55,8 @@ rm -f "$2/lost+found/koi-stamp"
 sync --file-system "$2"
 umount "$2"`;
 
-export function look(place: Place) {
+/** Returns all that decides whether koi may write to a device: its note, its contents, and its entry in /etc/fstab. */
+export function examine(place: Place) {
   return { note: readNote(place), device: deviceFacts(place.device), fstab: fstabEntryFor(place) };
 }
 
@@ -63,6 +65,7 @@ export function changeMetadata({ minor, device }: Volume, ...command: readonly s
   runOrThrow(['sync', device]);
 }
 
+/** Writes whichever of the metadata and the label a device in this state still lacks. */
 function label(subject: Volume, state: DeviceState): void {
   if (state === 'blank') changeMetadata(subject, 'create-md');
   if (needsLabel(state)) changeMetadata(subject, 'write-dev-uuid', labelOf(subject.volume));
@@ -70,9 +73,9 @@ function label(subject: Volume, state: DeviceState): void {
 
 /** Gives a standby's blank device its metadata and label. `bytes`: the size of the master's device. */
 export async function labelStandby(subject: Volume, bytes: number | undefined): Promise<void> {
-  if (needsLabel(judgeStandbyDevice(look(subject), subject, bytes))) {
+  if (needsLabel(judgeStandbyDevice(examine(subject), subject, bytes))) {
     await writeNote(subject, 'labelling');
-    label(subject, judgeStandbyDevice(look(subject), subject, bytes));
+    label(subject, judgeStandbyDevice(examine(subject), subject, bytes));
   }
   if (readNote(subject)?.stage === 'labelling') await removeNote(subject);
 }
@@ -80,7 +83,7 @@ export async function labelStandby(subject: Volume, bytes: number | undefined): 
 /** Gives the master's blank device its metadata, its label and its file system. */
 export async function formatFirst(subject: Volume): Promise<void> {
   const { device, volume } = subject;
-  const judge = () => judgeFirstDevice(look(subject), subject);
+  const judge = () => judgeFirstDevice(examine(subject), subject);
   if (judge() === 'blank') await writeNote(subject, 'begun');
   label(subject, judge());
   // mkfs.ext4 writes the superblock last, so a device without that signature has never had the file system.
@@ -146,7 +149,7 @@ async function moveFiles(subject: Volume, source: string): Promise<void> {
  */
 export async function fillFirst(subject: Volume): Promise<void> {
   const { directory } = subject;
-  const seen = { ...look(subject), directory: directoryFacts(directory) };
+  const seen = { ...examine(subject), directory: directoryFacts(directory) };
   const state = judgeFirstDevice(seen, subject);
   if (state !== 'formatted' && state !== 'live')
     throw refused(`${subject.device} does not have the volume's file system yet`);
@@ -154,7 +157,7 @@ export async function fillFirst(subject: Volume): Promise<void> {
   if (source !== undefined) {
     requireRoom(seen.device, seen.directory, subject);
     await moveFiles(subject, source);
-    judgeFirstDevice(look(subject), subject);
+    judgeFirstDevice(examine(subject), subject);
     // The lowest bit of a UUID would say that the host is primary.
     const uuid = (randomBytes(8).readBigUInt64BE() | (1n << 63n)) & ~1n;
     changeMetadata(subject, 'set-gi', `${uuid.toString(16).toUpperCase()}:0:0:0:1:1`);

@@ -18,7 +18,7 @@ const DEVICE_MIN = 16 * 1_024 ** 2;
 /** The share of a volume that is left after ext4's journal, inode tables and reserve. */
 const SHARE_FOR_FILES = 0.85;
 
-/** By default, mkfs.ext4 creates an inode for so many bytes. */
+/** By default, mkfs.ext4 creates one inode for this many bytes. */
 const BYTES_PER_INODE = 16_384;
 
 /**
@@ -36,7 +36,7 @@ export function keptPathOf(directory: string): string {
 }
 
 /** Returns the commands that erase a device with DRBD's metadata, which wipefs can overlook. */
-export function erasingOf(device: string): string {
+export function eraseCommandFor(device: string): string {
   return `wipefs --all ${device} && drbdmeta --force - v08 ${device} internal wipe-md`;
 }
 
@@ -44,6 +44,7 @@ export function sizeText(bytes: number): string {
   return formatBytes(BigInt(bytes));
 }
 
+/** Returns how far the creation of this volume has got on a device. */
 export function stateOf(
   { device: { signatures, metadata }, note }: Seen,
   volume: string,
@@ -68,6 +69,7 @@ export function needsLabel(state: DeviceState): boolean {
   return state === 'blank' || state === 'unlabelled';
 }
 
+/** Throws unless the kernel has DRBD 8.4. */
 export function requireModule(version: string): void {
   if (version === '')
     throw refused(
@@ -107,14 +109,14 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
         'Otherwise name another device',
     );
   const types = [...new Set(signatures.map(({ type }) => type))].join(', ') || 'drbd';
-  const erasing = metadata === undefined ? `wipefs --all ${device}` : erasingOf(device);
+  const erasing = metadata === undefined ? `wipefs --all ${device}` : eraseCommandFor(device);
   throw refused(
     `${device} is not empty: it has a signature of ${types}`,
     `name another device. If you are sure that nobody needs its data, erase it with \`${erasing}\``,
   );
 }
 
-export function withoutMaster(device: string): Failure {
+export function noMasterFailure(device: string): Failure {
   return refused(
     `no master has mounted the volume on ${device}, so there is nothing to copy to a new disk`,
     'first make the host that has the data the master. Run `koi-admin why` to see what prevents that',
@@ -130,7 +132,8 @@ export function requireIdle({ use }: DeviceFacts, device: string): void {
 }
 
 /**
- * Returns the state of a standby's device. Throws unless it has the label or may get it. `bytes`: the master's size.
+ * Returns the state of a standby's device. Throws unless it has the volume's label, or koi may write that label.
+ * `bytes` is the size of the master's device.
  */
 export function judgeStandbyDevice(
   seen: Seen,
@@ -140,7 +143,7 @@ export function judgeStandbyDevice(
   const state = requireOwn(seen, subject);
   if (!needsLabel(state)) return state;
   requireIdle(seen.device, subject.device);
-  if (bytes === undefined) throw withoutMaster(subject.device);
+  if (bytes === undefined) throw noMasterFailure(subject.device);
   if (seen.device.bytes >= bytes) return state;
   throw refused(
     `${subject.device} has ${seen.device.bytes} bytes, which is less than the ${bytes} bytes of the master's device`,
@@ -171,10 +174,11 @@ export function howToStartAgain({ device, directory }: Place): readonly string[]
   return [
     `to start again, make sure that ${directory} has the right files. ` +
       `An empty mount point can be removed after \`chattr -i ${directory}\``,
-    `then erase the device on both hosts with \`${erasingOf(device)}\``,
+    `then erase the device on both hosts with \`${eraseCommandFor(device)}\``,
   ];
 }
 
+/** Throws if the directory's files would not fit on the device. */
 export function requireRoom({ bytes }: DeviceFacts, content: DirectoryFacts, place: Place): void {
   const forFiles = (content.bytes + content.files * BLOCK_BYTES) / SHARE_FOR_FILES;
   const needed = Math.ceil(Math.max(DEVICE_MIN, forFiles, content.files * BYTES_PER_INODE * 1.1));
@@ -201,7 +205,8 @@ export function requireMovable(
 }
 
 /**
- * Returns the directory that has the original files, or undefined if the volume has them already. Throws if in doubt.
+ * Returns the directory that has the original files, or undefined if the volume has them already. Throws if it is
+ * unclear which files are the right ones.
  */
 export function sourceOf(
   seen: Seen & { readonly directory: DirectoryFacts },

@@ -9,7 +9,7 @@ import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
 import { type VolumeFacts, VolumeRequest } from '../hosts/volume-request.ts';
 import { installTools, moduleVersion, toolFacts } from './drbd-tools.ts';
 import { directoryFacts, isPresent, prepareMountPoint } from './mount-point.ts';
-import { fillFirst, formatFirst, labelStandby, look } from './volume-creation.ts';
+import { examine, fillFirst, formatFirst, labelStandby } from './volume-creation.ts';
 import { removeNote } from './volume-note.ts';
 import { judgeStandbyDevice, keptPathOf, requireModule, requireMovable } from './volume-rules.ts';
 
@@ -28,12 +28,12 @@ async function serve(request: VolumeRequest, config: Config): Promise<string | u
     case 'inspect':
       return JSON.stringify({
         ...(await toolFacts()),
-        ...look(request),
+        ...examine(request),
         directory: directoryFacts(directory),
       } satisfies VolumeFacts);
     case 'check':
       requireModule(moduleVersion());
-      judgeStandbyDevice(look(request), request, request.bytes);
+      judgeStandbyDevice(examine(request), request, request.bytes);
       return void requireMovable(directoryFacts(directory), directory);
     case 'label':
       return void (await labelStandby(request, request.bytes));

@@ -9,9 +9,9 @@ import type { ExecutionContext } from 'ava';
 import type { Volume } from '../../../../services/setup/src/hosts/volume-request.ts';
 import { findProgram } from '../../../../services/setup/src/own-host/local-programs.ts';
 import {
+  examine,
   fillFirst,
   formatFirst,
-  look,
 } from '../../../../services/setup/src/volumes/volume-creation.ts';
 import { removeNote } from '../../../../services/setup/src/volumes/volume-note.ts';
 import { stateOf } from '../../../../services/setup/src/volumes/volume-rules.ts';
@@ -80,7 +80,7 @@ os.setxattr('.', 'system.posix_acl_default', bytes.fromhex('${ACL}'))"`);
   }
 
   get state() {
-    return stateOf(look(this.subject), this.subject.volume);
+    return stateOf(examine(this.subject), this.subject.volume);
   }
 
   digest(): string {
