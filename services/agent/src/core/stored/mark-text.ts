@@ -1,5 +1,5 @@
 // The text of the file DATA.koi. Its first line is the state of the data. The second line has their role, such as
-// "primary 7". It is missing in files that were written before a00140ec.
+// "primary 7". It is missing in files that were written before c33d94e.
 import type { Mark, MarkState } from '../facts/mark.ts';
 
 const STATES = ['first', 'good', 'diverged', 'rewound', 'outdated', 'broken'] as const;
