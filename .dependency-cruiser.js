@@ -126,6 +126,7 @@ const DIRECTORY_ORDER = {
 const PURE_FILES = [
   'base/assert',
   'base/by-kind',
+  'base/byte-size',
   'base/caught-error',
   'base/deep-equal',
   'base/group-name',

@@ -13,6 +13,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { quotePath } from '@koi/lib/base/quote-path';
 
 /** The top directory of the checkout, in which users run the printed commands. */
 export const checkout = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
@@ -96,7 +97,7 @@ function settings(host: string, webPort: number): string {
     ['web', join(checkout, 'examples/demo/web-service.mjs')],
     ['port', String(webPort)],
   ];
-  return variables.map(([name, value]) => `${name}='${value.replaceAll("'", "'\\''")}'\n`).join('');
+  return variables.map(([name, value]) => `${name}=${quotePath(value)}\n`).join('');
 }
 
 /** Finds free loopback ports. All are held at the same time, so that no port is returned twice. */

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { syncPath } from './sync-path.ts';
+import { syncPath } from './files.ts';
 
 type Content = string | Uint8Array;
 

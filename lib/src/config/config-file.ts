@@ -45,8 +45,8 @@ export function parseConfig(
 }
 
 /**
- * Reads a file in UTF-8, or in UTF-16 with a byte-order mark. Rejects with a `ConfigError` if it is unreadable or too
- * large. The option restricts it to regular files, as in `LoadOptions`.
+ * Reads a file in UTF-8. Rejects with a `ConfigError` if it is unreadable or too large. The option restricts it to
+ * regular files, as in `LoadOptions`.
  */
 export async function readConfigText(
   file: string,
@@ -57,11 +57,8 @@ export async function readConfigText(
     if (found.size > CONFIG_BYTES_MAX) throw new Error('it is larger than 256 KiB');
     const isOther = !found.isFile() && !found.isDirectory();
     if (regularFileOnly && isOther) throw new Error('it is not a regular file');
-    const bytes = await readFile(file);
-    const mark = bytes.toString('latin1', 0, 2);
-    const encoding = { '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }[mark] ?? 'utf-8';
-    // This removes the byte-order mark.
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    // This removes a byte-order mark.
+    return new TextDecoder('utf-8', { fatal: true }).decode(await readFile(file));
   } catch (error) {
     throw new ConfigError([problemWith(file, `cannot be read: ${reasonOf(error)}`)]);
   }

@@ -29,12 +29,8 @@ async function read(t: ExecutionContext, bytes: string | Uint8Array): Promise<Co
   return typeof config === 'string' ? config : { ...config, file: '' };
 }
 
-const swapped = (text: string) => Buffer.from(text, 'utf16le').swap16();
-
 const SAVED: Readonly<Record<string, string | Uint8Array>> = {
   'as UTF-8 with a byte-order mark': `\ufeff${TEXT}`,
-  "as Notepad's Unicode": Buffer.from(`\ufeff${TEXT}`, 'utf16le'),
-  "as Notepad's Unicode big endian": swapped(`\ufeff${TEXT}`),
   'with the line ends of Windows': TEXT.replaceAll('\n', '\r\n'),
   'with the line ends of old Macs': TEXT.replaceAll('\n', '\r'),
   'without a last line end': TEXT.trimEnd(),
@@ -56,8 +52,8 @@ const REFUSED: Readonly<Record<string, readonly [string | Uint8Array, string]>> 
     latin('cluster: shop\nname: a # B\u00fcro\n'),
     'koi.yaml: cannot be read: it is not valid UTF-8: save it in that encoding',
   ],
-  'as UTF-16, cut off': [
-    Buffer.from(`\ufeff${TEXT}`, 'utf16le').subarray(0, -1),
+  'as UTF-16': [
+    Buffer.from(`\ufeff${TEXT}`, 'utf16le'),
     'koi.yaml: cannot be read: it is not valid UTF-8: save it in that encoding',
   ],
   'with a no-break space': [

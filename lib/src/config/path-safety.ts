@@ -42,9 +42,7 @@ export function cachedPathStatus(
   path: string,
   seen: PathStatusCache,
 ): Promise<PathStatus | undefined> {
-  const known = seen.get(path) ?? readPathStatus(path);
-  seen.set(path, known);
-  return known;
+  return seen.getOrInsertComputed(path, () => readPathStatus(path));
 }
 
 /**

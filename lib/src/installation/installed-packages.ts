@@ -118,8 +118,7 @@ export function filesOfPackages(names: readonly string[]): ReadonlyMap<string, r
     if (line.startsWith(' ')) {
       list.push(line.slice(1));
     } else if (line !== '') {
-      list = files.get(line) ?? [];
-      files.set(line, list);
+      list = files.getOrInsert(line, []);
     }
   }
   return files;

@@ -1,17 +1,10 @@
 // Makes this host's manifest for a scope. A survey that follows an earlier one reads only the files that have changed.
 import { spawnSync } from 'node:child_process';
-import { createHash, hash } from 'node:crypto';
-import {
-  closeSync,
-  constants,
-  fstatSync,
-  lstatSync,
-  openSync,
-  readlinkSync,
-  readSync,
-} from 'node:fs';
+import { hash } from 'node:crypto';
+import { lstatSync, readlinkSync } from 'node:fs';
 import { deflateSync, inflateSync } from 'node:zlib';
 import { deepEqual } from '../base/deep-equal.ts';
+import { digestOfOpenFile, MISSING, unless, withRegularFile } from '../base/files.ts';
 import type { Duration } from '../base/time.ts';
 import { accountsStamp, attributesAt } from './file-attributes.ts';
 import { type ImpliedPaths, impliedPathsOf, withImpliedPaths } from './implied-paths.ts';
@@ -26,19 +19,10 @@ import {
 } from './manifest.ts';
 import type { Narrowing, Scope } from './scope.ts';
 import { findSuppliers, type Suppliers, supplierOf, widenScope } from './suppliers.ts';
-import {
-  type FoundFile,
-  systemPath,
-  TooLargeError,
-  type Tree,
-  unlessGone,
-  walkTree,
-} from './tree-walk.ts';
+import { type FoundFile, systemPath, TooLargeError, type Tree, walkTree } from './tree-walk.ts';
 
 /** Timestamps are coarse, so a file that has changed this recently can change again and keep its timestamp. */
 const SETTLES_AFTER: Duration = 2_000;
-
-const BLOCK = Buffer.allocUnsafe(256 * 1_024);
 
 export interface Survey {
   /** The encoded manifest, and its digest. */
@@ -64,24 +48,9 @@ function statusOf({ stats }: FoundFile): string {
   return `${stats.dev} ${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
 }
 
-/** Returns 48 bits of an open file's SHA-256, which tell two versions apart, and keep a manifest small. */
-function digestOfBlocks(file: number): string {
-  const sum = createHash('sha256');
-  for (let size = readSync(file, BLOCK); size > 0; size = readSync(file, BLOCK))
-    sum.update(BLOCK.subarray(0, size));
-  return sum.digest('base64url').slice(0, 8);
-}
-
-function digestOfFile(place: string): string | undefined {
-  // Its owner may have replaced it with a link or a pipe since the walk.
-  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-  const file = unlessGone(() => openSync(systemPath(place), flags));
-  if (file === undefined) return undefined;
-  try {
-    return fstatSync(file).isFile() ? digestOfBlocks(file) : undefined;
-  } finally {
-    closeSync(file);
-  }
+/** Returns the first 48 bits of a file's digest: enough to detect a change, and short enough for a manifest. */
+function shortDigestOf(place: string): string | undefined {
+  return withRegularFile(systemPath(place), digestOfOpenFile)?.slice(0, 8);
 }
 
 /** Returns a function that looks up the name of a user or a group, since the numbers differ between hosts. */
@@ -126,16 +95,16 @@ function contentOf(file: FoundFile, known: KnownFiles) {
   if (stats.isFile())
     return {
       kind: 'file',
-      content: known.get(statusOf(file))?.[1] ?? digestOfFile(place),
+      content: known.get(statusOf(file))?.[1] ?? shortDigestOf(place),
     } as const;
-  const content = unlessGone(() => readlinkSync(systemPath(place), 'latin1'));
+  const content = unless(MISSING, () => readlinkSync(systemPath(place), 'latin1'));
   return { kind: 'link', content } as const;
 }
 
 /** Describes those of these places that exist, without following a link at their end. */
 export function entriesAt(places: readonly string[]): readonly Entry[] {
   const files = places.flatMap((place) => {
-    const stats = unlessGone(() => lstatSync(systemPath(place)));
+    const stats = unless(MISSING, () => lstatSync(systemPath(place)));
     return stats ? { path: place, place, stats } : [];
   });
   const accessOf = accessReaderFor(files);

@@ -2,7 +2,7 @@
 // that is followed, such as /opt/shop/current. The walk enters no mount point, and nothing that a service manages.
 import { lstatSync, readdirSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { hasCode } from '../base/caught-error.ts';
+import { MISSING, unless } from '../base/files.ts';
 import { bytesOf } from '../base/raw-path.ts';
 import { isWithin } from '../services/file-directories.ts';
 import { pathsTo } from './differences.ts';
@@ -44,16 +44,6 @@ export class TooLargeError extends Error {
   }
 }
 
-/** Returns undefined if the file has disappeared, as files do while somebody changes a tree. */
-export function unlessGone<Result>(look: () => Result): Result | undefined {
-  try {
-    return look();
-  } catch (error) {
-    if (hasCode(error, 'ENOENT') || hasCode(error, 'ENOTDIR')) return undefined;
-    throw error;
-  }
-}
-
 /** Converts a raw path for a system call. An ASCII path stays a string, since buffers would halve a walk's speed. */
 export function systemPath(raw: string): string | Buffer {
   return /[\x80-\xff]/.test(raw) ? bytesOf(raw) : raw;
@@ -74,7 +64,7 @@ function targetOfLink(place: string, managed: readonly string[]): string | undef
 
 /** Returns a path without symbolic links, as far as it exists. */
 export function placeOf(path: string): string {
-  const place = unlessGone(() => realpathSync.native(systemPath(path), 'latin1'));
+  const place = unless(MISSING, () => realpathSync.native(systemPath(path), 'latin1'));
   return place ?? join(placeOf(dirname(path)), basename(path));
 }
 
@@ -85,7 +75,7 @@ function identityOf({ dev, ino }: Stats): string {
 
 function identitiesAt(paths: readonly string[]): readonly string[] {
   return paths.flatMap((path) => {
-    const stats = unlessGone(() => statSync(systemPath(path)));
+    const stats = unless(MISSING, () => statSync(systemPath(path)));
     return stats ? identityOf(stats) : [];
   });
 }
@@ -122,7 +112,7 @@ export function walkTree(named: Scope, redirected: Readonly<Record<string, strin
     const mount = isOthers ? undefined : points.get(place);
     if (mount !== undefined) mounts[path] ??= mount;
     if (!isOthers && !(isInner && mount)) {
-      const stats = unlessGone(() => lstatSync(systemPath(place)));
+      const stats = unless(MISSING, () => lstatSync(systemPath(place)));
       if (stats === undefined || !(stats.isFile() || stats.isDirectory() || stats.isSymbolicLink()))
         return undefined;
       if (!managed.has(identityOf(stats))) return stats;
@@ -154,7 +144,7 @@ export function walkTree(named: Scope, redirected: Readonly<Record<string, strin
     if (bytes > BYTES_MAX)
       throw new TooLargeError(largestIn('bytes'), `more than ${BYTES_MAX / 1_024 ** 3} GiB`);
     if (!stats.isDirectory()) return;
-    const names = unlessGone(() => readdirSync(systemPath(place), 'latin1')) ?? [];
+    const names = unless(MISSING, () => readdirSync(systemPath(place), 'latin1')) ?? [];
     for (const name of names.sort())
       if (isLeftover(name, path)) ignored.push(`${path}/${name}`);
       else visit(`${path}/${name}`, `${place}/${name}`, size);
@@ -174,7 +164,7 @@ export function walkTree(named: Scope, redirected: Readonly<Record<string, strin
     paths.push(path);
     skipped.delete(path);
     if (way.some((one) => points.get(one) === 'missing')) mounts[path] = 'missing';
-    if (unlessGone(() => statSync(systemPath(place))) === undefined) continue;
+    if (unless(MISSING, () => statSync(systemPath(place))) === undefined) continue;
     if (place !== path) targets[path] = place;
     const size = { files: 0, bytes: 0 };
     sizes.set(path, size);

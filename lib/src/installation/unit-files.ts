@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, constants, openSync, readSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { MISSING, unless } from '../base/files.ts';
 import { bytesOf } from '../base/raw-path.ts';
 import { isWithin } from '../services/file-directories.ts';
 import { objectionToComparedPath } from '../settings/same-setting.ts';
@@ -10,7 +11,7 @@ import { pathsTo } from './differences.ts';
 import { packageDatabaseStamp } from './installed-packages.ts';
 import { mountPoints } from './mount-points.ts';
 import { ownersOf } from './suppliers.ts';
-import { placeOf, systemPath, unlessGone } from './tree-walk.ts';
+import { placeOf, systemPath } from './tree-walk.ts';
 import { type ProgramWord, programWordsIn } from './unit-programs.ts';
 import { isHostsOwnUnitFile, type UnitFiles } from './unit-scope.ts';
 
@@ -65,7 +66,7 @@ function isProgram({ path, role }: ProgramWord): boolean {
   if (isRefused || /^(\/var)?\/(run|tmp)\//.test(path)) return false;
   // A word may be too long for a file's name. koi's own programs are installed on each host.
   if (basename(path).length > 255 || /^koi-(admin|setup)$/.test(basename(path))) return false;
-  const stats = unlessGone(() => statSync(systemPath(path)));
+  const stats = unless(MISSING, () => statSync(systemPath(path)));
   if (stats === undefined) return role === 'started';
   return (
     stats.isFile() && (role !== 'word' || ((stats.mode & 0o111) !== 0 && hasProgramHead(path)))

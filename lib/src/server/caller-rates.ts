@@ -41,9 +41,7 @@ export class CallerRates {
   queueOf(caller: Caller, service: string): CallQueue | undefined {
     if (caller.trust !== 'certificates') return undefined;
     const key = `${namesOf(caller)} ${service}`;
-    const found = this.#queues.get(key) ?? new CallQueue(this.#clock);
-    this.#queues.set(key, found);
-    return found;
+    return this.#queues.getOrInsertComputed(key, () => new CallQueue(this.#clock));
   }
 
   /** Counts an open stream, or throws if there are too many. Returns the function to call at its end. */
@@ -90,8 +88,7 @@ export class CallerRates {
       ? limits.ELECTOR_MESSAGES_PER_SECOND_MAX
       : limits.MESSAGES_PER_SECOND_MAX;
     const key = `${namesOf(caller)} ${path}`;
-    const pace = this.#paces.get(key) ?? new MessagePace(rate, this.#clock);
-    this.#paces.set(key, pace);
+    const pace = this.#paces.getOrInsertComputed(key, () => new MessagePace(rate, this.#clock));
     return (bytes) => pace.admit(1 + Math.floor(bytes / UNIT_BYTES));
   }
 }

@@ -78,8 +78,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   /** Waits until the limits allow a request from this address. Returns false if there is no room to wait. */
   async function waitForTurn(from: string): Promise<boolean> {
     const now = clock.now();
-    const rate = rates.get(from) ?? new TokenBucket(REQUESTS_PER_ADDRESS, now);
-    rates.set(from, rate);
+    const rate = rates.getOrInsertComputed(from, () => new TokenBucket(REQUESTS_PER_ADDRESS, now));
     const wait = rate.wait(now);
     rate.charge(1, now);
     if (wait > 0) await delay(wait);

@@ -1,6 +1,5 @@
 // The requests that `koi-setup add-service-step` carries out on its own host. Each request can be repeated, and may
 // come from another release.
-
 import * as v from 'valibot';
 import { Needs } from '../settings/agent-traits.ts';
 import { listOf, Names, Written } from './host-inventory.ts';

@@ -133,7 +133,7 @@ export function hiderOf(secrets: readonly string[]): (text: string) => string {
   const choices = spellings
     .toSorted((one, other) => other.length - one.length)
     .map((one) => {
-      const exact = one.replaceAll(/\W/g, '\\$&');
+      const exact = RegExp.escape(one);
       return one.length < VALUE_MIN ? `(?<!\\w)${exact}(?!\\w)` : exact;
     });
   const pattern = new RegExp(choices.join('|'), 'gi');

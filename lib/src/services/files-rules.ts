@@ -1,5 +1,4 @@
 // How a service of the agent `files` must fit to its host and to the other services.
-
 import { dirname } from 'node:path';
 import type { Config } from '../config/config.ts';
 import { hasRole } from '../settings/shipped-agents.ts';

@@ -2,9 +2,8 @@
 // they read a directory.
 import { readFile, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { hasCode } from '../base/caught-error.ts';
+import { ignoring, syncPath } from '../base/files.ts';
 import { replaceFile } from '../base/replace-file.ts';
-import { syncPath } from '../base/sync-path.ts';
 
 export interface Replacement {
   /** With one character for each byte. Undefined: the file does not exist. */
@@ -15,9 +14,7 @@ export interface Replacement {
 }
 
 function textOf(path: string): Promise<string | undefined> {
-  return readFile(path, 'latin1').catch((error) =>
-    hasCode(error, 'ENOENT') ? undefined : Promise.reject(error),
-  );
+  return readFile(path, 'latin1').catch(ignoring(['ENOENT']));
 }
 
 /**

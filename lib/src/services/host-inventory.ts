@@ -1,6 +1,5 @@
 // The facts that a host reports to `add-service` about itself. They contain no secrets. The host may have another
 // release than the command, so each new key is optional.
-
 import * as v from 'valibot';
 import { Needs } from '../settings/agent-traits.ts';
 import { SETTING_TYPES } from '../settings/setting.ts';

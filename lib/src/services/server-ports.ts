@@ -1,5 +1,4 @@
 // Finds out for which servers the virtual addresses of a group of services must be meant.
-
 import { agentNameOf } from '../settings/agent-folders.ts';
 import { isDatabase } from '../settings/databases.ts';
 import { hasRole } from '../settings/shipped-agents.ts';

@@ -229,9 +229,7 @@ function settingsInForce(found: SettingsInForce): Partial<ServiceDefinition> {
 
 /** All files of an agent, since its scripts may read them, and a fingerprint that changes with them. */
 function agentIn(folder: string, { agents }: FolderReading): Promise<AgentFiles> {
-  const known = agents.get(folder) ?? readAgentFiles(folder);
-  agents.set(folder, known);
-  return known;
+  return agents.getOrInsertComputed(folder, () => readAgentFiles(folder));
 }
 
 async function readAgentFiles(folder: string): Promise<AgentFiles> {

@@ -1,7 +1,6 @@
 // M17: lists the resources of a service: those that its agent's traits.yaml declares, and those that only code can
 // find, such as a data directory in a server's configuration. koi does not know what a user's own scripts manage.
 // The disk is asked one question at a time, so that one that hangs blocks only one of Node's threads.
-
 import { isIPv6, SocketAddress } from 'node:net';
 import { basename, join, resolve } from 'node:path';
 import { escapeControlCharacters } from '../base/escape-control-characters.ts';

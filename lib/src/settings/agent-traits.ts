@@ -1,7 +1,6 @@
 // Reads an agent's optional `traits.yaml`: what koi has to know about the agent beyond its settings' types. Every new
 // fact about an agent belongs here. During an upgrade the old koi-runner reads the new files, and this is the only one
 // in which it skips unknown keys. A new key must not resemble an old one, or it would be refused as a misspelling.
-
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';

@@ -268,7 +268,6 @@ const TEXT = '# Zürich\nagent: proxy\nunit: "Büro"\nstatus: { every: 2s }\n';
 
 for (const [how, bytes] of Object.entries({
   'as UTF-8 with a byte-order mark': `\ufeff${TEXT}`,
-  "as Notepad's Unicode": Buffer.from(`\ufeff${TEXT}`, 'utf16le'),
   'with the line ends of Windows': TEXT.replaceAll('\n', '\r\n'),
 })) {
   test(`a koi-service.yaml saved ${how} is read like any other`, async (t) => {

@@ -1,6 +1,5 @@
 // Makes and reads the words `NAME=DIGEST` by which a host reports a service's agent, and its settings that differ from
 // their defaults.
-
 import { createHash } from 'node:crypto';
 import { SHIPPED_AGENTS } from './shipped-agents.ts';
 

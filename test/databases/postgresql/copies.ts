@@ -37,7 +37,7 @@ test('a copy fills a mount point; after two failed ones, an administrator must o
   spawnSync('nsenter', [...enter.slice(1), ...small]);
   const file = join(space, readdirSync(space)[0] ?? '', 'filler');
   trial.files.write(file, 'x'.repeat(3_000_000));
-  await untilSays(trial, b, /not enough space in \S+\/space for a copy of ., which has 2 MB/);
+  await untilSays(trial, b, /not enough space in \S+\/space for a copy of ., which has 2\.0 MiB/);
   rmSync(file);
   trial.sql(a, 'drop tablespace other');
 

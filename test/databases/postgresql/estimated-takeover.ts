@@ -33,6 +33,6 @@ test('a standby tells how long its takeover would take, also behind a replay tha
   await trial.until('b counts its replay', () => total() > 1_800, [b]);
   const { text = '' } = trial.health(b).takeover ?? {};
   signalProcess(Number(startup), 'SIGCONT');
-  t.regex(text, /^it needs about 2 s to replay 57 MB\./);
+  t.regex(text, /^it needs about 2 s to replay 57\.\d MiB\./);
   await trial.until('b has replayed it', () => total() === 200, [b]);
 });

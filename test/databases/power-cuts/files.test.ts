@@ -13,7 +13,7 @@ const AGENT = 'services/agent/dist/koi-agent.js';
 
 const copying = editorOf('services/agent/src/files/copy-pass.ts');
 const WITHOUT_SYNC = {
-  first: copying('await syncFileSystem(top.path, signal);', ''),
+  first: copying('await flushFileSystems([top.path], signal);', ''),
   last: copying("[...all, '--fsync']", 'all'),
 };
 

@@ -60,7 +60,7 @@ cutStory<Condition>('copied services survive', {
   survives: 'whole',
   mutants: {
     'without the last sync': {
-      edits: [takeServices("execFileSync('sync', ['-f', live]);", '')],
+      edits: [takeServices('flushFileSystemsNow(live);', '')],
       leaves: 'damaged',
     },
   },
@@ -79,7 +79,7 @@ cutStory<Condition>('copied agents survive', {
   survives: 'whole',
   mutants: {
     'without the last sync': {
-      edits: [takeAgents("execFileSync('sync', ['-f', live]);", '')],
+      edits: [takeAgents('flushFileSystemsNow(live);', '')],
       leaves: 'damaged',
     },
   },

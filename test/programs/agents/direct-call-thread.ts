@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { appendFileSync, closeSync, existsSync, openSync } from 'node:fs';
 import { parentPort } from 'node:worker_threads';
 import { asError } from '@koi/lib/base/caught-error';
-import { unlessGone } from '../../../services/agent/src/files/open-directory.ts';
+import { MISSING, unless } from '@koi/lib/base/files';
 import { askForStatus } from '../../../services/runner/src/io/reports/report-directory.ts';
 import { needsNoScript } from '../../../services/runner/src/io/resident/agent-call.ts';
 import { callForScript } from '../../../services/runner/src/io/resident/script-call.ts';
@@ -17,11 +17,12 @@ const agents = new ResidentAgents(
   { directoryOf: (tell) => tell },
   {
     onAsk(tell) {
-      if (existsSync(tell)) unlessGone(() => askForStatus(tell));
+      if (existsSync(tell)) unless(MISSING, () => askForStatus(tell));
     },
     say(tell, text) {
       const log = logs.get(tell);
-      if (log !== undefined && existsSync(log)) unlessGone(() => appendFileSync(log, `${text}\n`));
+      if (log !== undefined && existsSync(log))
+        unless(MISSING, () => appendFileSync(log, `${text}\n`));
     },
   },
 );

@@ -1,5 +1,4 @@
 // The executor on real processes. Its ssh runs the commands on this machine, after a banner and a greeting.
-
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';

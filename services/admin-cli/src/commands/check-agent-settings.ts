@@ -1,6 +1,5 @@
 // Finds the settings that koi's agents would refuse when they start, for `koi-admin check-config`. koi-runner accepts
 // them, so that the service itself reports its failure, and the host's other services start.
-
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -9,8 +9,8 @@ import {
   type Service,
   type Takeover,
 } from '@koi/gen/koi/cluster/v1/service_pb';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { type Span, span } from '@koi/lib/terminal/page';
 import { formatAge } from './format.ts';
 

@@ -2,13 +2,13 @@
 import { mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { syncPath } from '@koi/lib/base/files';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import {
   createDurably,
   namesIn,
   removeDurably,
   replaceDurably,
-  syncPath,
   textOf,
 } from '../io/owned-files.ts';
 import { type FoundDisk, MARKS, type Mark, type MarkChanges } from './core/marks.ts';

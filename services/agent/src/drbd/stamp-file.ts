@@ -2,7 +2,8 @@
 // volume, and each host reads that file's block directly from its own disk.
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open, stat } from 'node:fs/promises';
-import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { ignoring } from '@koi/lib/base/files';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { BLOCK_BYTES } from '@koi/lib/services/drbd-volume';
 import { outputOf } from '../io/programs.ts';
@@ -110,9 +111,7 @@ export class StampFile {
   raise(epoch: number): Promise<void> {
     return this.#write(async () => {
       const block = this.#block ?? 0;
-      await using file = await this.#open(0).catch((error) =>
-        hasCode(error, 'ENOENT') ? undefined : Promise.reject(error),
-      );
+      await using file = await this.#open(0).catch(ignoring(['ENOENT']));
       if (file === undefined) return undefined;
       await this.#store(file, epoch, this.#count + 1);
       // Somebody may have replaced or moved the file, as a restore or e4defrag does.

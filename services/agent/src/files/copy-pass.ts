@@ -2,11 +2,11 @@
 // fetched before any file is removed, since a file may have moved from one directory to another.
 import { mkdirSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { flushFileSystems, syncPath } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import { readBootId } from '@koi/lib/loop/uptime';
 import { roomAt } from '@koi/lib/services/spare-room';
-import { syncPath } from '../io/owned-files.ts';
 import { type BeforePass, lookAtDisplaced } from './before-pass.ts';
 import type { Changes } from './core/change-log.ts';
 import type { Shared } from './core/fate.ts';
@@ -16,7 +16,7 @@ import { changedSince } from './file-sync.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { openDirectory, shown, statusOf } from './open-directory.ts';
 import { receiveFiles, type Transfer } from './rsync.ts';
-import { clearKept, syncFileSystem } from './shelves.ts';
+import { clearKept } from './shelves.ts';
 import { backupIn, closeWork, prepareWork } from './work-directory.ts';
 
 const CHECKS_ROOM_EVERY: Duration = 50;
@@ -200,7 +200,7 @@ class Copy {
     const { local, token, stateDirectory, signal } = this.#pass;
     signal.throwIfAborted();
     using top = local.open();
-    if (this.#isFirst) await syncFileSystem(top.path, signal);
+    if (this.#isFirst) await flushFileSystems([top.path], signal);
     for (const parent of this.#parents) {
       signal.throwIfAborted();
       using open = openDirectory(parent);

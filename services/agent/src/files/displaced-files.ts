@@ -1,16 +1,8 @@
 // R5: empties the work directory. It deletes the displaced files that are spare, and moves the others to a shelf.
-import { createHash } from 'node:crypto';
-import {
-  chmodSync,
-  chownSync,
-  constants,
-  lstatSync,
-  mkdirSync,
-  readlinkSync,
-  type Stats,
-} from 'node:fs';
-import { open, rename, rm, unlink } from 'node:fs/promises';
+import { chmodSync, chownSync, lstatSync, mkdirSync, readlinkSync, type Stats } from 'node:fs';
+import { rename, rm, unlink } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { digestOfFile } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { NEVER, type WallTime } from '@koi/lib/base/time';
 import { LAST_WRITES, WORK_DIRECTORY } from '@koi/lib/services/file-directories';
@@ -205,12 +197,6 @@ async function areEqual(displaced: RawPath, place: RawPath, signal: AbortSignal)
   if (one.isSymbolicLink() && other.isSymbolicLink())
     return readlinkSync(bytesOf(displaced), 'latin1') === readlinkSync(bytesOf(present), 'latin1');
   if (!one.isFile() || !other.isFile()) return false;
-  return (await digestOf(displaced, signal)) === (await digestOf(present, signal));
-}
-
-async function digestOf(path: RawPath, signal: AbortSignal): Promise<string> {
-  await using file = await open(bytesOf(path), constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  const hash = createHash('sha256');
-  for await (const chunk of file.createReadStream({ signal })) hash.update(chunk);
-  return hash.digest('hex');
+  const digestOf = (path: RawPath) => digestOfFile(bytesOf(path), signal);
+  return (await digestOf(displaced)) === (await digestOf(present));
 }

@@ -3,12 +3,13 @@
 import { closeSync, constants, fsync, openSync } from 'node:fs';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
+import { GONE, unless } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Changes } from './core/change-log.ts';
 import { parentOf, type RawPath } from './core/paths.ts';
 import type { LocalDirectory } from './local-directory.ts';
-import { entriesOf, giveWay, openDirectory, statusOf, unlessGone } from './open-directory.ts';
+import { entriesOf, giveWay, openDirectory, statusOf } from './open-directory.ts';
 
 /** Older changes are assumed to be on disk, since Linux starts to write a file back after half a minute. */
 export const WRITTEN_BACK_WITHIN: Duration = 120_000;
@@ -85,5 +86,5 @@ export async function* changedSince(
 function openForSync(path: RawPath): number | undefined {
   const status = statusOf(path);
   if (!status?.isFile() && !status?.isDirectory()) return undefined;
-  return unlessGone(() => openSync(bytesOf(path), constants.O_NOFOLLOW | constants.O_NONBLOCK));
+  return unless(GONE, () => openSync(bytesOf(path), constants.O_NOFOLLOW | constants.O_NONBLOCK));
 }

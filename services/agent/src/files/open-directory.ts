@@ -9,8 +9,8 @@ import {
   type Stats,
 } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import { hasCode } from '@koi/lib/base/caught-error';
 import { quoted } from '@koi/lib/base/escape-control-characters';
+import { GONE, unless } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration } from '@koi/lib/base/time';
 import { now } from '../io/waiting.ts';
@@ -24,18 +24,8 @@ export function shown(path: RawPath): string {
   return quoted(bytesOf(path).toString(), 200);
 }
 
-/** Returns the result of `look`, or undefined if its path does not exist. */
-export function unlessGone<Result>(look: () => Result): Result | undefined {
-  try {
-    return look();
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'ELOOP'].some((code) => hasCode(error, code))) return undefined;
-    throw error;
-  }
-}
-
 export function statusOf(path: RawPath): Stats | undefined {
-  return unlessGone(() => lstatSync(bytesOf(path), { throwIfNoEntry: false }));
+  return unless(GONE, () => lstatSync(bytesOf(path), { throwIfNoEntry: false }));
 }
 
 export interface OpenDirectory extends Disposable {
@@ -46,7 +36,7 @@ export interface OpenDirectory extends Disposable {
 /** Returns undefined if there is no such directory, or if a link leads to it. */
 export function openDirectory(wanted: RawPath): OpenDirectory | undefined {
   const { O_DIRECTORY, O_NOFOLLOW } = constants;
-  const descriptor = unlessGone(() => openSync(bytesOf(wanted), O_DIRECTORY | O_NOFOLLOW));
+  const descriptor = unless(GONE, () => openSync(bytesOf(wanted), O_DIRECTORY | O_NOFOLLOW));
   if (descriptor === undefined) return undefined;
   const path = `/proc/${process.pid}/fd/${descriptor}`;
   if (readlinkSync(path, 'latin1') === wanted)
@@ -57,7 +47,7 @@ export function openDirectory(wanted: RawPath): OpenDirectory | undefined {
 
 /** Yields a directory's entries, without having all of them in memory. */
 export function* entriesOf(path: RawPath) {
-  const directory = unlessGone(() =>
+  const directory = unless(GONE, () =>
     opendirSync(bytesOf(path), { encoding: 'latin1', bufferSize: 512 }),
   );
   if (directory === undefined) return;

@@ -2,6 +2,7 @@
 import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { flushFileSystems } from '@koi/lib/base/files';
 import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import { shelfEntryAt } from '@koi/lib/services/file-directories';
@@ -69,9 +70,9 @@ export async function shelve(
     for await (const file of filesBelow(files)) room -= 512 * (statusOf(file)?.blocks ?? 0);
     if (room < 0) return undefined;
     await outputOf('nice', ['cp', '--archive', '--no-target-directory', files, draft], { signal });
-    await syncFileSystem(draft, signal);
+    await flushFileSystems([draft], signal);
     await move(draft);
-    await syncFileSystem(shelf, signal);
+    await flushFileSystems([shelf], signal);
     await rm(files, { recursive: true });
   }
   return target;
@@ -91,8 +92,4 @@ export async function clearKept(
       .toSorted())
       if (name < shelfEntryAt(Date.now() - KEEPS_FOR) || needsRoom())
         await rm(`${shelf}/${name}`, { recursive: true, force: true });
-}
-
-export async function syncFileSystem(path: string, signal: AbortSignal): Promise<void> {
-  await outputOf('sync', ['--file-system', path], { signal });
 }

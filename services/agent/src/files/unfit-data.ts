@@ -1,10 +1,11 @@
 // R9: finds the places and the data that copies of single files cannot protect.
 import { closeSync, constants, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
+import { GONE, unless } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { parentOf, type RawPath } from './core/paths.ts';
-import { openDirectory, shown, statusOf, unlessGone } from './open-directory.ts';
+import { openDirectory, shown, statusOf } from './open-directory.ts';
 
 /** Names in the data directories of PostgreSQL, MariaDB, MySQL, Redis and MongoDB. */
 const DATABASE_FILES = [
@@ -40,7 +41,7 @@ export function objectionToPlace(
   isCopied: (path: RawPath) => boolean,
   mounts: ReadonlyMap<RawPath, string>,
 ): string | undefined {
-  const real = unlessGone(() => realpathSync.native(bytesOf(path), 'latin1')) ?? path;
+  const real = unless(GONE, () => realpathSync.native(bytesOf(path), 'latin1')) ?? path;
   if (real !== path) return `is reached through a symbolic link: use ${shown(real)} instead`;
   if (statusOf(path)?.isDirectory() === false)
     return 'is not a directory: use the directory that contains it';
@@ -100,7 +101,7 @@ function isSqlite(path: RawPath): boolean {
   using parent = openDirectory(parentOf(path));
   const flags = constants.O_NOFOLLOW | constants.O_NONBLOCK;
   const file =
-    parent && unlessGone(() => openSync(bytesOf(`${parent.path}/${basename(path)}`), flags));
+    parent && unless(GONE, () => openSync(bytesOf(`${parent.path}/${basename(path)}`), flags));
   if (file === undefined) return false;
   try {
     const start = Buffer.alloc(13);

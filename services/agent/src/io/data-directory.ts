@@ -4,10 +4,11 @@ import { existsSync, lstatSync, realpathSync, statfsSync } from 'node:fs';
 import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { flushFileSystems, syncPath } from '@koi/lib/base/files';
 import { unescapeField } from '@koi/lib/base/mount-field';
 import type { Task } from './database.ts';
-import { namesIn, syncPath } from './owned-files.ts';
-import { outputOf, runProgram } from './programs.ts';
+import { namesIn } from './owned-files.ts';
+import { runProgram } from './programs.ts';
 
 /** The names of a copy while it is made, while the old files are removed, and while its own are moved up. */
 const NEW = 'koi.new';
@@ -44,9 +45,9 @@ export function futureRealPathOf(path: string): string {
   return join(realpathSync(existing), relative(existing, path));
 }
 
-/** Flushes the file systems that contain, or contained, these paths. This is quicker than a sync of each file. */
+/** Flushes the file systems that contain, or contained, these paths. */
 export async function syncFileSystems(paths: readonly string[]): Promise<void> {
-  await outputOf('sync', ['-f', ...paths.map(nearestExisting)]);
+  await flushFileSystems(paths.map(nearestExisting));
 }
 
 export function freeBytesIn(directory: string): number {

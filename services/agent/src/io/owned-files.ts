@@ -12,14 +12,8 @@ import {
 import { open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { MISSING, syncPath, unless } from '@koi/lib/base/files';
 import { replaceFile, replaceRunFile } from '@koi/lib/base/replace-file';
-import { syncPath } from '@koi/lib/base/sync-path';
-
-export { syncPath };
-
-function isAbsent(error: unknown): boolean {
-  return hasCode(error, 'ENOENT') || hasCode(error, 'ENOTDIR');
-}
 
 /** Whether the error means that a disk is full or a quota is exceeded. */
 export function isFull(error: unknown): boolean {
@@ -31,12 +25,7 @@ export function isFull(error: unknown): boolean {
  * a rewrite.
  */
 export function textOf(file: string, encoding: 'utf8' | 'latin1' = 'utf8'): string | undefined {
-  try {
-    return readFileSync(file, encoding);
-  } catch (error) {
-    if (isAbsent(error)) return undefined;
-    throw error;
-  }
+  return unless(MISSING, () => readFileSync(file, encoding));
 }
 
 /**
@@ -49,12 +38,7 @@ export function rareTextOf(file: string): string | undefined {
 
 /** Returns the names of a directory's entries, or none if there is no such directory. */
 export function namesIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory);
-  } catch (error) {
-    if (isAbsent(error)) return [];
-    throw error;
-  }
+  return unless(MISSING, () => readdirSync(directory)) ?? [];
 }
 
 export function mayAccess(path: string, mode: 'read' | 'write' | 'run'): boolean {

@@ -83,9 +83,10 @@ export class TakeoverProbes<Peer = void> {
   }
 
   #refreshLogin(host: string, { every, circumstances }: Schedule): Promise<void> {
-    const probe =
-      this.#logins.get(host) ?? new RepeatedProbe(() => this.#logIn(host), this.#onChange);
-    this.#logins.set(host, probe);
+    const probe = this.#logins.getOrInsertComputed(
+      host,
+      () => new RepeatedProbe(() => this.#logIn(host), this.#onChange),
+    );
     return probe.refresh(every, circumstances);
   }
 }

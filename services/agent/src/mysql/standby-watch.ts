@@ -64,8 +64,7 @@ export class StandbyWatch {
     const names = otherMembers(invocation).map(({ name }) => name);
     for (const name of this.#peers.keys()) if (!names.includes(name)) this.#peers.delete(name);
     const expected = names.map((name) => {
-      const peer = this.#peers.get(name) ?? {};
-      this.#peers.set(name, peer);
+      const peer = this.#peers.getOrInsert(name, {});
       peer.asking ??= this.#ask(name, peer, purged);
       if (peer.failures !== undefined) return undefined;
       return within(readReplicas.includes(name) ? REPLICA_WAIT_MAX : WAIT_MAX, peer.asking);

@@ -3,12 +3,13 @@ import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { syncPath } from '@koi/lib/base/files';
 import type { ReleaseRequest } from '@koi/lib/services/server-release';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { POSTGRESQL_SETTINGS, type PostgresqlSettings } from '../io/agent-settings.ts';
 import { settingsOf } from '../io/call-settings.ts';
 import { readMark } from '../io/mark-file.ts';
-import { isSameFile, namesIn, syncPath, textOf } from '../io/owned-files.ts';
+import { isSameFile, namesIn, textOf } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
 import { bytesOf, type ReleasedFiles } from '../release/released-files.ts';
 import {

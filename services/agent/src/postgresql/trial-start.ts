@@ -3,6 +3,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Duration } from '@koi/lib/base/time';
 import type { Stage } from '../configuration/configured-server.ts';
 import { lastValue } from '../configuration/core/configuration-tree.ts';
@@ -88,11 +89,12 @@ type Start = (first: readonly string[], more?: ServerSettings) => ReturnType<typ
  */
 async function memoryFaults(start: Start, { tree }: Stage): Promise<readonly string[]> {
   const ask = async (name: string) => Number((await start(['-C', name])).out);
-  const [needed, present] = [await ask('shared_memory_size'), Math.floor(totalmem() / MEGABYTE)];
+  const [needed, present] = [(await ask('shared_memory_size')) * MEGABYTE, totalmem()];
   const remedy = (name: string) => `set ${name} on this host, and add it to the "differs" setting`;
   if (needed > present)
     return [
-      `the server needs ${needed} MB of memory, but this host has only ${present} MB: ${remedy('shared_buffers')}`,
+      `the server needs ${formatBytes(needed)} of memory, but this host has only ${formatBytes(present)}: ` +
+        remedy('shared_buffers'),
     ];
   if (!isOn(lastValue(tree, 'huge_pages'))) return [];
   const pages = await ask('shared_memory_size_in_huge_pages');

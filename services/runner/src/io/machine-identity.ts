@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { unless } from '@koi/lib/base/files';
 import type { Boot } from '@koi/lib/protocol/report';
 import { readText } from './process/text-file.ts';
 
@@ -39,12 +39,8 @@ function macAddresses(directory: string): readonly string[] {
 }
 
 function interfacesIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).map((name) => join(directory, name));
-  } catch (error) {
-    if (hasCode(error, 'ENOENT') || hasCode(error, 'EACCES')) return [];
-    throw error;
-  }
+  const names = unless(['ENOENT', 'EACCES'], () => readdirSync(directory)) ?? [];
+  return names.map((name) => join(directory, name));
 }
 
 /** Returns an interface's own MAC address. A member of a bond normally shows the bond's, which may be any member's. */

@@ -2,11 +2,11 @@
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { isOfComparison } from '@koi/lib/protocol/service-health';
 import { outageOf, staysDown } from '@koi/lib/protocol/service-outage';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { filesServicesIn } from '../hosts/files-services.ts';
 import { whyNotReady } from '../hosts/host-readiness.ts';

@@ -1,5 +1,4 @@
 // Judges whether a database's servers would answer at a virtual address, whichever of the two is added first.
-
 import { isIP, isIPv6 } from 'node:net';
 import { groupOption } from '@koi/lib/base/group-name';
 import { parseBoolean } from '@koi/lib/config/config-value';

@@ -1,5 +1,4 @@
 // Decides the keys that keep an application's failure from its database (F1, F2), and explains the choice in the plan.
-
 import { parseBoolean } from '@koi/lib/config/config-value';
 import type { Written } from '@koi/lib/services/host-inventory';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';

@@ -1,7 +1,7 @@
 // Judges whether a host can get a database's service, and plans the packages and the cluster that it lacks.
 
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { type FoundServer, textIn } from '@koi/lib/services/host-inventory';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { DatabaseKind } from './database-kinds.ts';

@@ -1,5 +1,4 @@
 // Names a new service of the agent `files`, and refuses its settings before any host reads the directories.
-
 import { basename } from 'node:path';
 import {
   objectionToDirectory,

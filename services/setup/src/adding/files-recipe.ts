@@ -1,6 +1,6 @@
 // The recipe for the agent `files`: the host with the live files comes first, and the others copy it.
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { orderWarning } from '@koi/lib/services/files-rules';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { countOfFiles } from '../hosts/files-services.ts';
 import { type Draft, withAgent } from './service-draft.ts';

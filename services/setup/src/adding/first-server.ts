@@ -1,7 +1,7 @@
 // Finds the server whose data all hosts get. koi never chooses between two that have data, and replaces neither.
 
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { FoundServer } from '@koi/lib/services/host-inventory';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { inTurn, words } from '../hosts/shell-host.ts';
 import type { DatabaseKind } from './database-kinds.ts';

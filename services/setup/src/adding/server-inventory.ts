@@ -1,6 +1,6 @@
 // Asks the agent's program about this host's database servers and its pooler, and adds what only root can see.
 import { readdirSync, readFileSync } from 'node:fs';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { unless } from '@koi/lib/base/files';
 import { LISTENS, parseSocketRow } from '@koi/lib/base/tcp-socket';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { COPYING_AGENTS, type CopiedService } from '@koi/lib/services/configuration-copy';
@@ -24,12 +24,7 @@ import { textInForce } from './typed-settings.ts';
  * without IPv6 has no table for it.
  */
 function kernelText(path: string): string {
-  try {
-    return readFileSync(`/proc/${path}`, 'utf8');
-  } catch (error) {
-    if (hasCode(error, 'ENOENT') || hasCode(error, 'ESRCH')) return '';
-    throw error;
-  }
+  return unless(['ENOENT', 'ESRCH'], () => readFileSync(`/proc/${path}`, 'utf8')) ?? '';
 }
 
 /** Returns the first of these programs that runs on this host, or undefined. */

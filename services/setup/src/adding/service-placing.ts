@@ -1,10 +1,9 @@
 // Checks a new service next to this host's services directory, and moves it in. The other services are not touched.
-
 import { chmodSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { syncPath } from '@koi/lib/base/files';
 import { groupOfFolder } from '@koi/lib/base/group-name';
 import { replaceFile } from '@koi/lib/base/replace-file';
-import { syncPath } from '@koi/lib/base/sync-path';
 import type { AddingRequest, NewService } from '@koi/lib/services/adding-request';
 import { objectionByOthers } from '@koi/lib/services/service-clashes';
 import { readLoneService } from '@koi/lib/services/services-folder';

@@ -1,5 +1,4 @@
 // Tells the user which parts of an application do not follow the master with its units, and the command for each.
-
 import { basename } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import { quotePath } from '@koi/lib/base/quote-path';

@@ -1,5 +1,4 @@
 // Names a new service of the agent `drbd`, chooses its two hosts, and refuses its settings before a host is examined.
-
 import { basename } from 'node:path';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import { objectionToDirectory } from '@koi/lib/services/file-directories';

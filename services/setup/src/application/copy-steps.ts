@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { rawOf } from '@koi/lib/base/raw-path';
 import { kindOfDifference } from '@koi/lib/installation/differences';
 import { CopyOrder } from '@koi/lib/installation/installation-request';
@@ -106,7 +107,7 @@ export function receiveFiles(
     if (former.length > 0) {
       mkdirSync(shelf, 0o700);
       copyEntries('/', former, shelf);
-      runOrThrow(['sync', '--file-system', shelf]);
+      flushFileSystemsNow(shelf);
     }
     state = ['The copy is incomplete', ...notes].join(', and ');
     for (const part of order.parts) {

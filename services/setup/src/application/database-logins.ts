@@ -2,8 +2,8 @@
 // has the name that these scripts pass to `dbc_go`: roundcube.conf for the package roundcube-core.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { MISSING, unless } from '@koi/lib/base/files';
 import { dpkgDirectory } from '@koi/lib/installation/installed-packages';
-import { unlessGone } from '@koi/lib/installation/tree-walk';
 
 export const DBCONFIG = '/etc/dbconfig-common';
 
@@ -24,7 +24,7 @@ export function loginNamesIn(scripts: string, { name, source }: SourcedPackage):
 /** Reads the scripts of an installed package, and returns the names that its login may have in `DBCONFIG`. */
 export function loginNamesHere(one: SourcedPackage): readonly string[] {
   const scripts = ['postinst', 'config'].map((ending) =>
-    unlessGone(() =>
+    unless(MISSING, () =>
       readFileSync(join(dpkgDirectory(), 'info', `${one.name}.${ending}`), 'latin1'),
     ),
   );

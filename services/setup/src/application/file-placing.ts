@@ -2,6 +2,7 @@
 // tar writes only into a draft directory of root's, and each entry is then renamed into an open directory (A1).
 import { mkdirSync, renameSync, rmdirSync, unlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { CopyPart } from '@koi/lib/installation/installation-request';
 import { shownPath } from '@koi/lib/installation/manifest';
@@ -67,7 +68,7 @@ export function placePart({ source, target, changes }: CopyPart, arrivals: strin
         written.map((below) => source + below),
         draft.path,
       );
-    runOrThrow(['sync', '--file-system', draft.path]);
+    flushFileSystemsNow(draft.path);
     for (const { below, after } of changes.toReversed())
       if (!after) replace(target + below, undefined);
     const moved = new Set<string>();
@@ -84,5 +85,5 @@ export function placePart({ source, target, changes }: CopyPart, arrivals: strin
   } finally {
     removeDraft();
   }
-  runOrThrow(['sync', '--file-system', draftParent.path]);
+  flushFileSystemsNow(draftParent.path);
 }

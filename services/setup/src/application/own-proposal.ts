@@ -1,5 +1,6 @@
 // Collects on this host what the proposal for a new service's key `same` is made from.
 import { statSync } from 'node:fs';
+import { MISSING, unless } from '@koi/lib/base/files';
 import type { SameSetting } from '@koi/lib/base/service-action';
 import {
   filesOfPackages,
@@ -7,7 +8,7 @@ import {
   queryPackages,
 } from '@koi/lib/installation/installed-packages';
 import { managedPaths } from '@koi/lib/installation/managed-paths';
-import { placeOf, unlessGone } from '@koi/lib/installation/tree-walk';
+import { placeOf } from '@koi/lib/installation/tree-walk';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { listIn } from '@koi/lib/services/host-inventory';
@@ -27,7 +28,7 @@ function describeUnit(unit: string) {
 }
 
 function kindOf(path: string) {
-  const stats = path.startsWith('/etc/') ? unlessGone(() => statSync(path)) : undefined;
+  const stats = path.startsWith('/etc/') ? unless(MISSING, () => statSync(path)) : undefined;
   return stats && (stats.isDirectory() ? 'directory' : 'file');
 }
 

@@ -1,12 +1,12 @@
 // Finds the packages that a new host needs to match this one. A name alone is not enough: for `redmine`, apt would
 // choose the SQLite variant, whichever one this host has.
 import { readdirSync } from 'node:fs';
+import { MISSING, unless } from '@koi/lib/base/files';
 import {
   installedPackages,
   packageManager,
   queryPackages,
 } from '@koi/lib/installation/installed-packages';
-import { unlessGone } from '@koi/lib/installation/tree-walk';
 import type { PackageSets, WantedPackage } from '@koi/lib/services/joining-request';
 import { DBCONFIG, loginNamesHere } from './database-logins.ts';
 
@@ -89,7 +89,7 @@ export function packageSetsHere(
     return { manager, servers: wanted(servers), applications: wanted(applications) };
   }
   const all = relatedPackages();
-  const logins = (unlessGone(() => readdirSync(DBCONFIG)) ?? []).map((name) =>
+  const logins = (unless(MISSING, () => readdirSync(DBCONFIG)) ?? []).map((name) =>
     name.replace(/\.conf$/, ''),
   );
   const configured = all

@@ -1,5 +1,4 @@
 // `koi-setup init`: sets up a cluster over ssh. Steps that are already done have no effect.
-
 import type { PresetName } from '@koi/lib/config/timing-rules';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';

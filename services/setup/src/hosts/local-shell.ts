@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { unless } from '@koi/lib/base/files';
 import type { Duration } from '@koi/lib/base/time';
 import { formatDuration } from '@koi/lib/config/config-duration';
 import type { ChangeEffect } from '@koi/lib/terminal/command-failure';
@@ -103,11 +103,5 @@ function parentOf(id: number): number {
 
 /** Returns the result of `work` on a process, or undefined if that process has ended meanwhile or belongs to root. */
 function ifPossible<Result>(work: () => Result): Result | undefined {
-  try {
-    return work();
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EPERM', 'EACCES'].some((code) => hasCode(error, code)))
-      return undefined;
-    throw error;
-  }
+  return unless(['ENOENT', 'ESRCH', 'EPERM', 'EACCES'], work);
 }

@@ -1,5 +1,4 @@
 // What `add-host` and `remove-host` have to do about the volumes whose setting `hosts` names the host.
-
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { type InstalledService, listIn } from '@koi/lib/services/host-inventory';

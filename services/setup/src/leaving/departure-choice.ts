@@ -1,6 +1,5 @@
 // Decides which services leave koi, and on which host each stays active. It goes by what the hosts have now, so the
 // same command continues after an interruption.
-
 import { type Cluster, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import {
   CheckResult,

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Config } from '@koi/lib/config/config';
 import {
@@ -121,7 +122,7 @@ async function writeNote(note: HandBackNote): Promise<void> {
   const { service } = note.handover;
   mkdirSync(join(HANDED_BACK, service), { recursive: true, mode: 0o700 });
   await replaceFile(noteFileOf(service), `${JSON.stringify(note, null, 2)}\n`, { mode: 0o600 });
-  runOrThrow(['sync', '-f', HANDED_BACK]);
+  flushFileSystemsNow(HANDED_BACK);
 }
 
 /** The paths of the entries in the services directory, by their names. */
@@ -233,7 +234,7 @@ async function withdraw(notes: readonly HandBackNote[], config: Config): Promise
     if (services.includes(service))
       runOrThrow(['mv', '--no-target-directory', '--backup=numbered', entry, kept]);
   }
-  runOrThrow(['sync', '-f', HANDED_BACK, config.runner.servicesDirectory]);
+  flushFileSystemsNow(HANDED_BACK, config.runner.servicesDirectory);
   // The rest only saves time. A busy runner may not answer, and after a boot in maintenance no server runs.
   const causes: string[] = [];
   for (const note of notes.filter(({ handover }) => handover.primary === config.name)) {

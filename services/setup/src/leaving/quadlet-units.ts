@@ -2,6 +2,7 @@
 // section [Install] in its source does that.
 import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow } from '../own-host/local-programs.ts';
@@ -42,7 +43,7 @@ export async function enableQuadlet(unit: string, file: string): Promise<readonl
   const lines = ['# Written by koi-setup hand-back.', '[Install]', 'WantedBy=multi-user.target'];
   mkdirSync(directory, { recursive: true });
   await replaceFile(join(directory, 'after-koi.conf'), `${lines.join('\n')}\n`, { mode: 0o644 });
-  runOrThrow(['sync', '-f', directory]);
+  flushFileSystemsNow(directory);
   runOrThrow(['systemctl', 'daemon-reload']);
   // Early versions of Quadlet read no drop-ins.
   if (startsAtBoot(unit)) return [];

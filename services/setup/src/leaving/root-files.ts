@@ -2,8 +2,8 @@
 // where its own settings or files lead, and only in directories of its own (A1).
 import { lstatSync, rmSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import { syncPath } from '@koi/lib/base/files';
 import { replaceFile } from '@koi/lib/base/replace-file';
-import { syncPath } from '@koi/lib/base/sync-path';
 import { GuardedPath } from '@koi/lib/config/guarded-path';
 import type { CopiedService } from '@koi/lib/services/configuration-copy';
 import type { FileForRoot } from '@koi/lib/services/server-release';

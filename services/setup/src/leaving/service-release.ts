@@ -1,5 +1,4 @@
 // What a hand-back needs of each kind of service, on its own host.
-
 import type { Findings, Handover } from '@koi/lib/services/hand-back';
 import type { LeavingRole } from '@koi/lib/services/server-release';
 import type { AgentTraits } from '@koi/lib/settings/agent-traits';

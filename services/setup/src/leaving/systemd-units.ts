@@ -1,6 +1,7 @@
 // Asks systemd about a unit, and gives a unit back to it.
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -51,7 +52,7 @@ export function enableUnit(unit: string): void {
   // For a unit without an [Install] section, `systemctl enable` has done nothing.
   if (propertyOf(unit, 'UnitFileState') === 'static')
     runOrThrow(['systemctl', 'add-wants', 'multi-user.target', '--', unit]);
-  runOrThrow(['sync', '-f', UNITS]);
+  flushFileSystemsNow(UNITS);
 }
 
 /** Throws unless the systemd unit is active. `cause` goes into the error message. */

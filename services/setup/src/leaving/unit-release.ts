@@ -1,5 +1,4 @@
 // Gives systemd the services that have no data: its own units, and virtual addresses, which get a new unit.
-
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fullUnitName } from '@koi/lib/services/unit-name';

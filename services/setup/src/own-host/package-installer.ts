@@ -1,5 +1,4 @@
 // Installs packages of this host's distribution.
-
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Inventory } from '@koi/lib/services/host-inventory';

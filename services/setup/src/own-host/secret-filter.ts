@@ -65,7 +65,7 @@ export function withoutValues(
     .flatMap((part) => [part, JSON.stringify(part).slice(1, -1)])
     .toSorted((one, other) => other.length - one.length);
   if (forms.length === 0) return text;
-  const choice = [...new Set(forms)].map((form) => form.replaceAll(/\W/g, '\\$&')).join('|');
+  const choice = [...new Set(forms)].map(RegExp.escape).join('|');
   return text.replace(new RegExp(String.raw`(?<![\w-])(?:${choice})(?![\w-])`, 'g'), HIDDEN);
 }
 

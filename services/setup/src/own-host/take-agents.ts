@@ -1,7 +1,7 @@
 // `koi-setup take-agents`: moves staged agents into this host's agents directory. Its other agents stay.
-import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { localAgentsOf } from '@koi/lib/settings/agent-folders';
 import { PYTHON_CACHE } from '@koi/lib/settings/local-agent';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -26,7 +26,7 @@ export const run: Run = async (session) => {
   ];
   if (!existsSync(stage)) throw refused(`${stage} does not exist: nothing was copied`);
   // A power cut after a rename must not leave an empty script.
-  execFileSync('sync', ['-f', stage]);
+  flushFileSystemsNow(stage);
   mkdirSync(live, { recursive: true, mode: 0o755 });
   const say = (text: string) => session.terminal.out(`${text}\n`);
   for (const name of readdirSync(stage).toSorted()) {
@@ -41,5 +41,5 @@ export const run: Run = async (session) => {
     say(isNew ? `adds ${to}` : `changes ${to}, and keeps the old files in ${live}.old`);
   }
   removeClaimed(stage);
-  execFileSync('sync', ['-f', live]);
+  flushFileSystemsNow(live);
 };

@@ -1,7 +1,7 @@
 // `koi-setup take-services [--delete] [SKIPPED...]`: moves staged services into this host's services directory.
-import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
@@ -23,7 +23,7 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   const [stage, live] = [serviceStagingDirectory(config), config.runner.servicesDirectory];
   if (!existsSync(stage)) throw refused(`${stage} does not exist: nothing was copied`);
   // A power cut after a rename must not leave an empty script.
-  execFileSync('sync', ['-f', stage]);
+  flushFileSystemsNow(stage);
   mkdirSync(live, { recursive: true });
   const say = (text: string) => session.terminal.out(`${text}\n`);
   const [staged, present] = [serviceEntries(stage), serviceEntries(live)];
@@ -60,5 +60,5 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   for (const group of groups)
     if (readdirSync(join(live, group)).length === 0) rmdirSync(join(live, group));
   removeClaimed(stage);
-  execFileSync('sync', ['-f', live]);
+  flushFileSystemsNow(live);
 };

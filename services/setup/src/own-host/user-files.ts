@@ -1,21 +1,9 @@
 // Reads directories that an application can change. A path has one character for each byte, since a file's name need
 // not be valid UTF-8.
 import { closeSync, constants, lstatSync, openSync, readdirSync, statfsSync } from 'node:fs';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { GONE, unless } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { roomAt } from '@koi/lib/services/spare-room';
-
-/** Returns the result of `work`, or undefined if it fails with one of these codes. */
-export function unless<Result>(codes: readonly string[], work: () => Result): Result | undefined {
-  try {
-    return work();
-  } catch (error) {
-    if (codes.some((code) => hasCode(error, code))) return undefined;
-    throw error;
-  }
-}
-
-const GONE = ['ENOENT', 'ENOTDIR', 'ELOOP'];
 
 export function statusOf(path: string) {
   return unless(GONE, () => lstatSync(bytesOf(path), { bigint: true }));

@@ -2,13 +2,14 @@
 // which only root can enter. There, restore.ID has only copies, and kept.ID has versions that may exist nowhere else.
 import { existsSync, mkdirSync, renameSync, rmdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { formatBytes } from '@koi/lib/base/byte-size';
+import { syncDirectoryNow, unless } from '@koi/lib/base/files';
 import { rawOf } from '@koi/lib/base/raw-path';
 import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow } from '../own-host/local-programs.ts';
-import { hasRoom, namesIn, openBelow, sizeOf, unless } from '../own-host/user-files.ts';
-import { syncDirectory, syncTree } from './file-contents.ts';
+import { hasRoom, namesIn, openBelow, sizeOf } from '../own-host/user-files.ts';
+import { syncTree } from './file-contents.ts';
 import type { Parcel } from './restore-request.ts';
 import { EXPIRY, keptIn, newKeptEntry } from './shelves.ts';
 
@@ -117,7 +118,7 @@ function move(path: string, kept: string): boolean {
     runOrThrow(['cp', '--archive', '--remove-destination', '--no-target-directory', path, kept]);
     syncTree(rawOf(kept));
   }
-  syncDirectory(rawOf(dirname(kept)));
+  syncDirectoryNow(dirname(kept));
   remove(path);
   return true;
 }

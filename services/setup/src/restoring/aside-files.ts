@@ -1,9 +1,10 @@
 // Takes files out of this host's `aside`. Nothing is synced: files that return after a power cut are only found again.
 import { renameSync, rmdirSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { unless } from '@koi/lib/base/files';
 import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import { isWithin } from '@koi/lib/services/file-directories';
-import { statusOf, unless } from '../own-host/user-files.ts';
+import { statusOf } from '../own-host/user-files.ts';
 import type { Parcel } from './restore-request.ts';
 import { newKeptEntry } from './shelves.ts';
 

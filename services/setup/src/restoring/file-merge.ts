@@ -2,8 +2,9 @@
 // the application writes in the same moment is lost.
 import { linkSync, mkdirSync, renameSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { unless } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
-import { statusOf, unless } from '../own-host/user-files.ts';
+import { statusOf } from '../own-host/user-files.ts';
 import type { Finding } from './file-comparison.ts';
 import { hasContentOf, syncTree } from './file-contents.ts';
 

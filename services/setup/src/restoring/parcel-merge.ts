@@ -1,13 +1,14 @@
 // Puts a parcel that has arrived on the master into the live directory. Two files lie next to its copies:
 // STAGE.offer has the files that the user was asked about, and STAGE.receipt has those that the master now has.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { rawOf } from '@koi/lib/base/raw-path';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
+import { formatBytes } from '@koi/lib/base/byte-size';
+import { syncDirectoryNow } from '@koi/lib/base/files';
+import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { filesAt, namesIn, sizeOf, statusOf } from '../own-host/user-files.ts';
 import type { Arrival } from './arriving-files.ts';
 import { compare, type Finding } from './file-comparison.ts';
-import { syncDirectory, syncTree } from './file-contents.ts';
+import { syncTree } from './file-contents.ts';
 import { FileList, shownPath } from './file-list.ts';
 import { addAll, replace, versionOf } from './file-merge.ts';
 import type { Obstacle, Parcel, RestoreAnswer } from './restore-request.ts';
@@ -109,12 +110,11 @@ export function mergeParcel(
     const tree = names.flatMap((name) => [...treeAt(copy, `/${name}`)]);
     const outcome = carryOut(finding, time, path);
     if (outcome === 'visited') {
-      syncDirectory(live);
+      syncDirectoryNow(bytesOf(live));
       receipt.push(`${time}${path}\0`);
       continue;
     }
-    const list = lists.get(outcome) ?? new FileList();
-    lists.set(outcome, list);
+    const list = lists.getOrInsertComputed(outcome, () => new FileList());
     for (const { below } of files) list.add(path + below);
     if (!isObstacle(outcome)) for (const below of tree) receipt.push(`${time}${path}${below}\0`);
   }

@@ -1,6 +1,6 @@
 // Turns what the hosts have found into the steps of `restore-files`.
 import { randomBytes } from 'node:crypto';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Member, SurveyOptions } from '../hosts/cluster-survey.ts';
 import { countOfFiles } from '../hosts/files-services.ts';
 import type { StepOf } from '../hosts/setup-steps.ts';

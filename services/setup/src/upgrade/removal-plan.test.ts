@@ -7,7 +7,7 @@ test('the plan of --finish has paths and sizes, and names what stays', (t) => {
   const kept = [{ path: '/data/log', reason: 'koi does not know it' }];
   const answer = { notes: [], removal: { removed: [{ path: '/data', bytes: 3 * 2 ** 29 }], kept } };
   t.deepEqual(describeRemoval(new Map([['a', answer]])), [
-    'a: removes 1.5 GB in /data',
+    'a: removes 1.5 GiB in /data',
     'a: keeps /data/log: koi does not know it',
   ]);
   t.throws(() => describeRemoval(new Map([['a', { notes: [] }]])), { message: /has not reported/ });

@@ -1,4 +1,5 @@
 // Describes what an upgrade removes on each host, and refuses an adoption that would replace other data. It is pure.
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Removal, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { notesOf } from './upgrade-hosts.ts';
@@ -7,13 +8,6 @@ type Answers = ReadonlyMap<string, UpgradeAnswer>;
 
 /** How many kept files are named for one reason. An archive that has failed for days lacks thousands of files. */
 const NAMED_MAX = 20;
-
-function sizeOf(bytes: number): string {
-  if (bytes < 2 ** 20) return `${Math.ceil(bytes / 2 ** 10)} kB`;
-  return bytes < 2 ** 30
-    ? `${Math.ceil(bytes / 2 ** 20)} MB`
-    : `${(bytes / 2 ** 30).toFixed(1)} GB`;
-}
 
 function keptIn({ kept }: Removal): readonly string[] {
   return [...Map.groupBy(kept, ({ reason }) => reason)].flatMap(([reason, own]) => [
@@ -38,7 +32,7 @@ function describeEach(answers: Answers, describe: (removal: Removal) => readonly
 export function describeRemoval(answers: Answers, start = ''): readonly string[] {
   return describeEach(answers, (removal) =>
     [
-      ...removal.removed.map(({ path, bytes }) => `removes ${sizeOf(bytes)} in ${path}`),
+      ...removal.removed.map(({ path, bytes }) => `removes ${formatBytes(bytes)} in ${path}`),
       ...keptIn(removal),
     ].map((sentence) => `${start}${sentence}`),
   );

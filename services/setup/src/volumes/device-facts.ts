@@ -9,11 +9,11 @@ import {
   realpathSync,
   statSync,
 } from 'node:fs';
+import { unless } from '@koi/lib/base/files';
 import { BLOCK_BYTES, JUST_CREATED } from '@koi/lib/services/drbd-volume';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { DeviceFacts } from '../hosts/volume-request.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
-import { unless } from '../own-host/user-files.ts';
 import { mountsOf, usersOf } from './directory-users.ts';
 import { blockDeviceAt } from './fstab-entry.ts';
 

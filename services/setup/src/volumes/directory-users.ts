@@ -1,10 +1,10 @@
 // Finds the mounts and the processes that use a path on this host.
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { unless } from '@koi/lib/base/files';
 import { unescapeField } from '@koi/lib/base/mount-field';
 import { isWithin } from '@koi/lib/services/file-directories';
 import type { User } from '../hosts/volume-request.ts';
-import { unless } from '../own-host/user-files.ts';
 
 /**
  * Returns the result of reading from /proc, or undefined if the process has ended, or lacks that entry as a kernel

@@ -1,5 +1,4 @@
 // Finds this host's DRBD and installs its tools. Nothing here runs drbdadm, whose usage counter contacts a web server.
-
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { tryProgram } from '../own-host/local-programs.ts';

@@ -1,12 +1,11 @@
 // Finds the entry of /etc/fstab that would mount a volume's device without DRBD, or something else on its directory.
-
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { unless } from '@koi/lib/base/files';
 import { mountEntriesIn } from '@koi/lib/base/mount-field';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Place } from '../hosts/volume-request.ts';
 import { tryProgram } from '../own-host/local-programs.ts';
-import { unless } from '../own-host/user-files.ts';
 
 /** Returns the number of the block device at a path, or undefined if there is none. */
 export function blockDeviceAt(path: string): number | undefined {

@@ -10,6 +10,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { rawOf } from '@koi/lib/base/raw-path';
 import { isWithin, objectionToDirectory } from '@koi/lib/services/file-directories';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -89,7 +90,7 @@ export function protectMountPoint(directory: string): void {
   chownSync(directory, 0, 0);
   chmodSync(directory, 0o755);
   runOrThrow(['chattr', '+i', directory]);
-  runOrThrow(['sync', '--file-system', directory]);
+  flushFileSystemsNow(directory);
   requireEmpty();
 }
 

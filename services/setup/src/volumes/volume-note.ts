@@ -1,10 +1,9 @@
 // Stores what this host has begun to do to a device, so that an interrupted command can continue.
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { flushFileSystemsNow, syncPath } from '@koi/lib/base/files';
 import { replaceFile } from '@koi/lib/base/replace-file';
-import { syncPath } from '@koi/lib/base/sync-path';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { type Place, type Volume, VolumeNote } from '../hosts/volume-request.ts';
-import { runOrThrow } from '../own-host/local-programs.ts';
 
 const NOTES = '/var/lib/koi-drbd/unfinished';
 
@@ -23,7 +22,7 @@ export function readNote(place: Place): VolumeNote | undefined {
 export async function writeNote(subject: Volume, stage: VolumeNote['stage']): Promise<void> {
   const { volume, directory } = subject;
   const isNew = mkdirSync(NOTES, { recursive: true, mode: 0o700 }) !== undefined;
-  if (isNew) runOrThrow(['sync', '--file-system', NOTES]);
+  if (isNew) flushFileSystemsNow(NOTES);
   await replaceFile(fileOf(subject), `${JSON.stringify({ volume, directory, stage })}\n`, {
     mode: 0o600,
   });

@@ -1,7 +1,7 @@
 // Decides what may be done to a device and a directory. The plan applies these rules before anything changes, and each
 // host applies them again right before it writes.
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { BLOCK_BYTES, labelOf, usableBytes } from '@koi/lib/services/drbd-volume';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { type Failure, refused } from '@koi/lib/terminal/command-failure';
 import type {
   DeviceFacts,

@@ -1,5 +1,4 @@
 // Interrupts `koi-setup init` at every moment.
-
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import test from 'ava';
 import { prepare as addHost } from '../../../../services/setup/src/commands/add-host.ts';

@@ -1,5 +1,4 @@
 // Builds clusters in memory, types commands on them, and has the faults that interrupt those.
-
 import type { Duration } from '@koi/lib/base/time';
 import { VERSION } from '@koi/lib/base/version';
 import { Failure } from '@koi/lib/terminal/command-failure';

@@ -184,7 +184,7 @@ export function textWithIncludePrefix(prefix: string, { text, syntax }: TreeFile
   const lines = syntax.linesIn(text).map((line) => {
     const paths = (line.includes ?? []).map(({ path }) => path).filter((one) => one[0] === '/');
     if (paths.length === 0) return line;
-    const choice = paths.map((path) => path.replace(/[.+]/g, '\\$&')).join('|');
+    const choice = paths.map(RegExp.escape).join('|');
     const start = new RegExp(`(?<=[\\s'"@=])(?=${choice})`, 'g');
     return { ...line, text: line.text.replace(start, prefix) };
   });

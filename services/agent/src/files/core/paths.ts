@@ -27,10 +27,7 @@ export function patternsFor(directory: string, exclude: readonly string[]): read
 /** Returns a test of whether a path is copied: it lies in the directory, and rsync would not skip it or its parents. */
 export function copiedIn(directory: RawPath, patterns: readonly string[]) {
   const sources = patterns.map((pattern) => {
-    const source = pattern
-      .replaceAll(/[$()+.[\\\]^{|}]/g, '\\$&')
-      .replaceAll('?', '[^/]')
-      .replaceAll('*', '[^/]*');
+    const source = RegExp.escape(pattern).replaceAll('\\?', '[^/]').replaceAll('\\*', '[^/]*');
     return `${pattern.startsWith('/') ? '^' : '/'}${source}`;
   });
   const excluded = new RegExp(`(${sources.join('|')})(/|$)`);

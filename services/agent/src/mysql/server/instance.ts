@@ -270,8 +270,9 @@ export class MysqlInstance {
 
   /** Queries the status of another host's server, on a connection that stays open. */
   async peerStatus(host: string): Promise<ServerStatus> {
-    const kept = this.#peers.get(host) ?? keptSession(() => this.openPeer(host));
-    this.#peers.set(host, kept);
+    const kept = this.#peers.getOrInsertComputed(host, () =>
+      keptSession(() => this.openPeer(host)),
+    );
     const serverStatus = await this.#queryStatusOn(kept, PEER_ANSWER_MAX);
     this.#hasTls.set(host, serverStatus.hasTls);
     return serverStatus;

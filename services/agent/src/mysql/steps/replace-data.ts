@@ -3,6 +3,7 @@
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
 import { copyFile, link, rename } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { listed } from '../../core/rules/differences.ts';
 import { newCopyIn, placeCopyAfter, removeTree } from '../../io/data-directory.ts';
@@ -89,10 +90,10 @@ async function removeSpare(
   const { spare, staying, hidden, logs } = replacementBy(copy, layout);
   const paths = spare.map((name) => join(data, name));
   const all = [...new Set([...paths, ...logs])];
-  const megabytes = Math.ceil(all.reduce((sum, path) => sum + bytesOf(path), 0) / 2 ** 20);
+  const size = formatBytes(all.reduce((sum, path) => sum + bytesOf(path), 0));
   const names = all.map((path) => path.replace(`${data}/`, ''));
   if (all.length > 0)
-    task.say(`removing ${megabytes} MB of old data from ${data}: ${listed(names, NAMED_MAX)}`);
+    task.say(`removing ${size} of old data from ${data}: ${listed(names, NAMED_MAX)}`);
   const links = paths.filter((path) => lstatSync(path).isSymbolicLink());
   const kept = [...staying, ...links.map((path) => resolve(data, readlinkSync(path)))];
   if (kept.length > 0)

@@ -36,8 +36,6 @@ export class ClientIndex<Item extends Indexed> {
 
   #group(field: number, key: string | undefined): Set<Item> {
     this.#fields[field] ??= new Map();
-    const group = this.#fields[field].get(key) ?? new Set<Item>();
-    this.#fields[field].set(key, group);
-    return group;
+    return this.#fields[field].getOrInsertComputed(key, () => new Set<Item>());
   }
 }

@@ -27,7 +27,7 @@ interface Entry {
  * IPv6 address need none.
  */
 function spelling(word: string): string {
-  return [...word].map((letter) => `\\\\?${letter.replace(/\W/, '\\$&')}`).join('');
+  return [...word].map((letter) => `\\\\?${RegExp.escape(letter)}`).join('');
 }
 
 /** The first line that fits. `hostPattern` is a regular expression. */

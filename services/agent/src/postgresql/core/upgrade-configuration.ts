@@ -66,7 +66,7 @@ export function withNewPaths(text: string, old: Version, next: Version, name: st
     [`'${old.version}/${name}'`, `'${next.version}/${name}'`],
   ]);
   const anyOf = (pairs: ReadonlyMap<string, string>) =>
-    [...pairs.keys()].map((one) => one.replace(/[.+]/g, '\\$&')).join('|');
+    [...pairs.keys()].map(RegExp.escape).join('|');
   // A longer path that only contains one of them, as on a backup disk, stays as it is.
   const part = '[\\w.+\\x80-\\xff-]';
   const form = `(?:(?<!${part}|/)(?:${anyOf(directories)})|${anyOf(names)})(?!${part})`;

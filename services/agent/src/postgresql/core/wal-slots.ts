@@ -1,5 +1,6 @@
 // Each server keeps WAL for each other host, since it may be the next primary. It does so with a slot that the agent
 // advances. No standby connects to that slot: so it holds back no VACUUM, and no takeover depends on it.
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { slotOf } from './server-settings.ts';
 
 /** No name of `slotOf` starts like this. */
@@ -111,7 +112,7 @@ export function planWalSlots(facts: WalFacts) {
     else if (to - start >= STEP) changes.push({ kind: 'advance', slot, to });
     else if (flushedFor(slot) === undefined && end - start > USUAL_WAL_BYTES)
       warnings.push(
-        `a slot is retaining more than ${(end - start) >> 30n} GB of WAL for an absent host. ` +
+        `a slot is retaining ${formatBytes(end - start)} of WAL for an absent host. ` +
           `If that host is gone for good, run this on each server: select pg_drop_replication_slot('${slot}')`,
       );
   }

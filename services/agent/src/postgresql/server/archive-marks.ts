@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
-import { namesIn, syncPath } from '../../io/owned-files.ts';
+import { syncPath } from '@koi/lib/base/files';
+import { namesIn } from '../../io/owned-files.ts';
 import { signalQuietly } from '../../io/server-processes.ts';
 import { SEGMENT_NAME, segmentNumber } from '../core/wal-names.ts';
 import type { Instance } from './instance.ts';

@@ -3,7 +3,7 @@
 import { readdir, readFile, stat, utimes } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { ignoring } from '@koi/lib/base/files';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { readTlsFiles } from '../../io/certificate-facts.ts';
@@ -164,8 +164,6 @@ export class OwnProfile {
    */
   async #withdraw(): Promise<void> {
     this.#last = undefined;
-    await utimes(this.#file, 0, 0).catch((error: unknown) => {
-      if (!hasCode(error, 'ENOENT')) throw error;
-    });
+    await utimes(this.#file, 0, 0).catch(ignoring(['ENOENT']));
   }
 }

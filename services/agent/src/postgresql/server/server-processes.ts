@@ -1,7 +1,7 @@
 // What /proc shows of the processes of a server. It needs no session.
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { unless } from '@koi/lib/base/files';
 import { namesIn } from '../../io/owned-files.ts';
 import { childrenOf, processText } from '../../io/server-processes.ts';
 import { SEGMENT_NAME } from '../core/wal-names.ts';
@@ -49,14 +49,8 @@ export function connectionsOf(
  * Returns the name of the WAL segment that a process has open, if any. The replay has none while it waits for a source.
  */
 export function openSegmentOf(id: number): string | undefined {
-  const targetOf = (file: string) => {
-    try {
-      return basename(readlinkSync(`/proc/${id}/fd/${file}`));
-    } catch (error) {
-      if (hasCode(error, 'ENOENT') || hasCode(error, 'ESRCH')) return '';
-      throw error;
-    }
-  };
+  const targetOf = (file: string) =>
+    basename(unless(['ENOENT', 'ESRCH'], () => readlinkSync(`/proc/${id}/fd/${file}`)) ?? '');
   return namesIn(`/proc/${id}/fd`)
     .map(targetOf)
     .find((name) => SEGMENT_NAME.test(name));

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { copyFile, type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { syncPath } from '../../io/owned-files.ts';
+import { syncPath } from '@koi/lib/base/files';
 import { SEGMENT_NAME, segmentNumber } from '../core/wal-names.ts';
 import { FIRST_HEADER_BYTES, isPageAt, pageBytesIn, SwitchSearch } from '../core/wal-pages.ts';
 

@@ -1,7 +1,8 @@
 // Finds the end of a standby's WAL by reading it, as its replay would.
 
+import { syncPath } from '@koi/lib/base/files';
 import type { Position } from '../../core/facts/position.ts';
-import { namesIn, syncPath, textOf, writtenAt } from '../../io/owned-files.ts';
+import { namesIn, textOf, writtenAt } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { timelinesAhead } from '../core/replay-path.ts';
 import { forksIn, historyName, lsnOf, offsetOf, segmentsFrom } from '../core/wal-names.ts';

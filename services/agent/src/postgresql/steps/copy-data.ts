@@ -3,6 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { readTree } from '../../configuration/core/configuration-tree.ts';
 import { DISK } from '../../configuration/disk-files.ts';
@@ -91,7 +92,8 @@ async function checkCopy(
     const remedy =
       'koi removes the old data only after the copy is complete: free up space, or remove the old data yourself';
     throw new Error(
-      `not enough space in ${disk} for a copy of ${master}, which has ${size} MB there.\n${remedy}`,
+      `not enough space in ${disk} for a copy of ${master}, ` +
+        `which has ${formatBytes(size * 2 ** 20)} there.\n${remedy}`,
     );
   }
   const cause =

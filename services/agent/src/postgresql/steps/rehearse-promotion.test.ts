@@ -10,6 +10,6 @@ test('a standby needs room for two further segments', async (t) => {
   t.teardown(() => rmSync(data, { recursive: true }));
   mkdirSync(join(data, 'pg_wal'));
   await t.throwsAsync(rehearsePromotion(data, 2 ** 50), {
-    message: /^a promotion needs 2147483649 MB of free space in .*: free up space there$/,
+    message: /^a promotion needs 2048\.0 TiB of free space in .*: free up space there$/,
   });
 });

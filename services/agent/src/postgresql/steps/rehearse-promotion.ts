@@ -1,5 +1,6 @@
 // T1: tries on a standby whether its disks would take the writes of a promotion.
 import { join } from 'node:path';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import { freeBytesIn } from '../../io/data-directory.ts';
 import { rehearseMark } from '../../io/mark-file.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
@@ -15,7 +16,7 @@ export async function rehearsePromotion(data: string, segmentBytes: number): Pro
   const needed = NEW_SEGMENTS * segmentBytes + MEGABYTE;
   if (freeBytesIn(wal) < needed)
     throw new Refusal(
-      `a promotion needs ${needed / MEGABYTE} MB of free space in ${wal}: free up space there`,
+      `a promotion needs ${formatBytes(needed)} of free space in ${wal}: free up space there`,
     );
   await rehearseMark(data);
 }

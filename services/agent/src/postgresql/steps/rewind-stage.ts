@@ -3,8 +3,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncPath } from '@koi/lib/base/files';
 import { realPathOf, removeTree } from '../../io/data-directory.ts';
-import { namesIn, syncPath } from '../../io/owned-files.ts';
+import { namesIn } from '../../io/owned-files.ts';
 import { isStagedForRewind, WORK_NAMES } from '../core/spare-files.ts';
 
 function stageIn(data: string): string {

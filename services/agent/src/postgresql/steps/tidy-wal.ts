@@ -1,8 +1,9 @@
 // Clears pg_wal of what would mislead or stop a standby's replay. It removes no record that the server could replay.
 import { rm, stat, truncate } from 'node:fs/promises';
+import { syncPath } from '@koi/lib/base/files';
 import { clusterIdentityIn } from '../../core/stored/stored-value.ts';
 import type { Task } from '../../io/database.ts';
-import { namesIn, syncPath } from '../../io/owned-files.ts';
+import { namesIn } from '../../io/owned-files.ts';
 import { continuesFrom } from '../core/replay-path.ts';
 import { discardedFiles } from '../core/spare-files.ts';
 import { SEGMENT_NAME } from '../core/wal-names.ts';

@@ -2,27 +2,14 @@
 // a string with one character for each byte, like the text of a configuration file.
 import { accessSync, constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { GONE, unless } from '@koi/lib/base/files';
+import { bytesOf } from '@koi/lib/base/raw-path';
 
 /** The maximum number of symbolic links in one path, as in the kernel. */
 const LINKS_MAX = 40;
 
 /** The errors that mean that for postgres, and so for the server, there is nothing at a path. */
-const OUT_OF_REACH = [
-  'ENOENT',
-  'ENOTDIR',
-  'EACCES',
-  'ELOOP',
-  'ENAMETOOLONG',
-  'ERR_INVALID_ARG_VALUE',
-];
-
-/**
- * Converts a string with one character for each byte (Latin-1) into those bytes, as calls of the file system need them.
- */
-export function bytesOf(path: string): Buffer {
-  return Buffer.from(path, 'latin1');
-}
+const OUT_OF_REACH = [...GONE, 'EACCES', 'ENAMETOOLONG', 'ERR_INVALID_ARG_VALUE'];
 
 /**
  * Decodes a byte path (one character for each byte) as UTF-8, for messages and for functions that take ordinary
@@ -32,26 +19,16 @@ export function decodePath(path: string): string {
   return bytesOf(path).toString();
 }
 
-/** Returns the result of a file operation, or undefined if the path is missing or inaccessible. */
-function ifReachable<Value>(operation: () => Value): Value | undefined {
-  try {
-    return operation();
-  } catch (error) {
-    if (OUT_OF_REACH.some((code) => hasCode(error, code))) return undefined;
-    throw error;
-  }
-}
-
 /**
  * Returns the `lstat` of a path, so a symbolic link is not followed. Undefined if the path is missing or inaccessible.
  */
 export function statusOf(path: string) {
-  return ifReachable(() => lstatSync(bytesOf(path), { bigint: true }));
+  return unless(OUT_OF_REACH, () => lstatSync(bytesOf(path), { bigint: true }));
 }
 
 /** Returns the sorted paths of a directory's direct entries. Empty if it is missing or inaccessible. */
 export function pathsBelow(directory: string): readonly string[] {
-  const names = ifReachable(() => readdirSync(bytesOf(directory), 'latin1')) ?? [];
+  const names = unless(OUT_OF_REACH, () => readdirSync(bytesOf(directory), 'latin1')) ?? [];
   return names.toSorted().map((name) => join(directory, name));
 }
 
@@ -66,7 +43,7 @@ export function targetOf(link: string): string {
  */
 export function contentOf(path: string): string {
   if (!statusOf(resolveLinks(path))?.isFile()) return '';
-  return ifReachable(() => readFileSync(bytesOf(path), 'latin1')) ?? '';
+  return unless(OUT_OF_REACH, () => readFileSync(bytesOf(path), 'latin1')) ?? '';
 }
 
 /** Whether this process has these access(2) rights on the path; by default, whether it may read it. */

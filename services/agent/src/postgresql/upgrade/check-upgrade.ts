@@ -2,6 +2,7 @@
 // what fails later, such as a view of a column that the new version no longer has. So each host restores the schema
 // into a server of the new version.
 import { join } from 'node:path';
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Duration } from '@koi/lib/base/time';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { freeBytesIn } from '../../io/data-directory.ts';
@@ -58,9 +59,9 @@ const UNTRIED =
 function requireRoom({ next }: UpgradedHost, bytes: number): void {
   const free = freeBytesIn(next.data);
   if (free >= bytes) return;
-  const [has, needs] = [free, bytes].map((one) => Math.ceil(one / MEGABYTE));
+  const [has, needs] = [free, bytes].map(formatBytes);
   throw new Error(
-    `the disk that holds ${next.data} has ${has} MB free, but ${needs} MB is needed: free up space`,
+    `the disk that holds ${next.data} has ${has} free, but ${needs} is needed: free up space`,
   );
 }
 

@@ -3,7 +3,8 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { namesIn, replaceDurably, syncPath, textOf } from '../../io/owned-files.ts';
+import { syncPath } from '@koi/lib/base/files';
+import { namesIn, replaceDurably, textOf } from '../../io/owned-files.ts';
 import { type Claim, type NextEvidence, whyNextStays } from '../core/upgrade-removal.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 import { identifyData } from './version-files.ts';

@@ -2,6 +2,7 @@
 import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import { realPathOf } from '../../io/data-directory.ts';
 import { replaceDurably, textOf } from '../../io/owned-files.ts';
 import { MADE_IN } from '../core/own-names.ts';
@@ -17,7 +18,6 @@ import {
 import { resolvePath } from '../core/upgrade-paths.ts';
 import { askSetting } from '../server/places.ts';
 import {
-  bytesOf,
   contentOf,
   decodePath,
   pathsBelow,

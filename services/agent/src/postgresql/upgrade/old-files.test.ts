@@ -1,7 +1,7 @@
 // Tests on real files what the end of an upgrade removes, also in layouts that only earlier releases have accepted.
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import test from 'ava';
-import { bytesOf } from './byte-paths.ts';
 import { previewRemoval, removeOld } from './old-files.ts';
 import { openNext } from './switch-data.ts';
 import { dataFiles, END, FileHost, upgradeOf } from './upgrade-files.fixture.ts';

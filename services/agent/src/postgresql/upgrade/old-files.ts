@@ -2,6 +2,7 @@
 import { constants } from 'node:fs';
 import { rm, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Layout, Removal } from '@koi/lib/services/major-upgrade';
 import { mountPointsIn, removeTree, syncFileSystems } from '../../io/data-directory.ts';
 import {
@@ -19,7 +20,6 @@ import { hasData } from '../server/places.ts';
 import { postmasterOf } from '../server/postmaster.ts';
 import { WAL_OF_A_COPY } from '../steps/unfinished-copy.ts';
 import {
-  bytesOf,
   contentOf,
   decodePath,
   pathsBelow,

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncPath } from '@koi/lib/base/files';
 import type { Duration } from '@koi/lib/base/time';
 import {
   commandOf,
@@ -11,7 +12,7 @@ import {
 } from '@koi/lib/services/major-upgrade';
 import { removeTree } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
-import { createDurably, namesIn, removeDurably, syncPath } from '../../io/owned-files.ts';
+import { createDurably, namesIn, removeDurably } from '../../io/owned-files.ts';
 import { killAllIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { isAnotherDatabase, whyNoWayBack } from '../core/upgrade-removal.ts';

@@ -1,19 +1,13 @@
 // Finds the files of one version where its server finds them: by the links in its data, and by its configuration. The
 // old server does not run when its files are removed, so it cannot be asked. Paths are as in byte-paths.ts.
 import { basename, dirname, join } from 'node:path';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Layout } from '@koi/lib/services/major-upgrade';
 import { includesInRules } from '../core/rule-includes.ts';
 import { INCLUDES, type Parameter, parametersIn, pathsIn } from '../core/upgrade-configuration.ts';
 import { resolvePath } from '../core/upgrade-paths.ts';
 import type { FoundData } from '../core/upgrade-removal.ts';
-import {
-  bytesOf,
-  contentOf,
-  pathsBelow,
-  resolveLinks,
-  statusOf,
-  traceLinks,
-} from './byte-paths.ts';
+import { contentOf, pathsBelow, resolveLinks, statusOf, traceLinks } from './byte-paths.ts';
 
 /** PostgreSQL refuses deeper includes. */
 const DEPTH_MAX = 10;

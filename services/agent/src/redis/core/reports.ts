@@ -1,4 +1,5 @@
 // What a server's host tells koi about its data and its replicas.
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Duration } from '@koi/lib/base/time';
 import type { Reports, Takeover } from '../../core/facts/move.ts';
 import { aloneAtOf } from './lone-master.ts';
@@ -31,7 +32,7 @@ const LARGE_BACKLOG: Duration = 1_000;
 export function estimateTakeover({ unapplied }: Answering): Takeover {
   const backlog = Number(unapplied) / BYTES_PER_MILLISECOND;
   const remedy = 'wait for a large transaction to finish, or end a CLIENT PAUSE on this replica';
-  const text = `${unapplied / 1_000_000n} MB of writes have not been applied yet: ${remedy}`;
+  const text = `${formatBytes(unapplied)} of writes have not been applied yet: ${remedy}`;
   return { backlog, promotion: PROMOTION_TIME, ...(backlog >= LARGE_BACKLOG && { text }) };
 }
 

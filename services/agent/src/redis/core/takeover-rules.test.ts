@@ -186,7 +186,7 @@ test('Redis, T4: a paused replica fails a check, and its backlog has a time', (t
     [{ name: 'applies-writes', result: 'failed' }],
   );
   t.is(takeover?.backlog, 2_000);
-  t.regex(takeover?.text ?? '', /^40 MB /);
+  t.regex(takeover?.text ?? '', /^38\.1 MiB /);
 });
 
 test('Redis: a large transaction that is still arriving fails no check', (t) => {

@@ -115,7 +115,7 @@ function placesOfServices(groups: readonly GroupFacts[]): ReadonlyMap<string, Re
     for (const service of heard
       .flatMap((host) => reports.get(host) ?? [])
       .flatMap(servicesInDirectory))
-      places.set(service, (places.get(service) ?? new Set<string>()).add(name));
+      places.getOrInsert(service, new Set()).add(name);
   }
   return places;
 }

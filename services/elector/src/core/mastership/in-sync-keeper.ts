@@ -160,8 +160,7 @@ export class InSyncKeeper {
       this.#away.delete(key);
       return true;
     }
-    const since = this.#away.get(key) ?? toldAt;
-    this.#away.set(key, since);
+    const since = this.#away.getOrInsert(key, toldAt);
     // D14: one more report shows that the master was not dead already.
     const leaves = isLeaving(this.#dependencies.roster.get(host)?.report, service);
     return leaves ? toldAt <= since : toldAt < since + GONE_AFTER;

@@ -241,8 +241,10 @@ export class ChangeWatch {
   #recordElector({ name, heard, problem }: ElectorView, now: Instant): void {
     const { timeline } = this.#dependencies;
     const { decisions } = this.#charter;
-    const told = this.#electors.get(name) ?? { ...recordedElector(decisions, name), since: NEVER };
-    this.#electors.set(name, told);
+    const told = this.#electors.getOrInsertComputed(name, () => ({
+      ...recordedElector(decisions, name),
+      since: NEVER,
+    }));
     // After a leader's start, electors get this time to report. A problem that lasts no longer is not recorded.
     const { heardFor } = this.#dependencies.roster;
     if (heard !== told.heard && (heard || now >= this.#dependencies.startedAt + heardFor)) {

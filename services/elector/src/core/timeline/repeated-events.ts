@@ -28,8 +28,7 @@ function repetitionsIn(events: readonly Decision[]): ReadonlySet<Decision> {
   const repetitions = new Set<Decision>();
   for (const event of events) {
     const key = repetitionKeyOf(event);
-    const row = rows.get(key) ?? [];
-    rows.set(key, row);
+    const row = rows.getOrInsert(key, []);
     row.push(event);
     const earlier = row.at(-1 - REPEATS_KEPT);
     if (earlier === undefined || earlier === row[0]) continue;

@@ -208,7 +208,7 @@ function servicesInTwoPlaces({ runners, groups = [] }: ClusterView): readonly st
       .filter(({ removed }) => !removed);
     for (const service of new Set(services.map((one) => one.name))) {
       const place = name === '' ? 'in no group' : `in group ${name}`;
-      places.set(service, [...(places.get(service) ?? []), place]);
+      places.getOrInsert(service, []).push(place);
     }
   }
   return [...places]

@@ -76,12 +76,11 @@ function lacksFence({ fenceHook, watchdog }: Report): boolean {
 
 /** Returns the services whose last status has reported this check, each with the hosts on which it did. */
 function hostsByService(runners: readonly ReportedEntry[], check: string) {
-  const found = new Map<string, readonly string[]>();
+  const found = new Map<string, string[]>();
   for (const { name: host, report, readings } of runners) {
     for (const { name: service } of report.services) {
       const { checks = [] } = readings?.all.find((one) => one.service === service) ?? {};
-      if (checks.some(({ name }) => name === check))
-        found.set(service, [...(found.get(service) ?? []), host]);
+      if (checks.some(({ name }) => name === check)) found.getOrInsert(service, []).push(host);
     }
   }
   return found;

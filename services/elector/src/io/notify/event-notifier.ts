@@ -103,8 +103,7 @@ export class EventNotifier {
   /** Whether an earlier leader has had its time to report that it sent this event. If not, schedules another review. */
   #isHandedOver(number: number): boolean {
     const { clock, handover } = this.#options;
-    const freeAt = this.#freeAt.get(number) ?? clock.now() + handover;
-    this.#freeAt.set(number, freeAt);
+    const freeAt = this.#freeAt.getOrInsertComputed(number, () => clock.now() + handover);
     if (clock.now() >= freeAt) return true;
     this.#cancel();
     this.#cancel = clock.at(freeAt, () => this.review(), 'idle');

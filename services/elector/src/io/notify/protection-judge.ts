@@ -123,8 +123,7 @@ export class ProtectionJudge {
       standings.push([TOPICS.leftovers, leftoverStateOf(group)]);
       // All groups of a host share its watchdog.
       if (group.name === undefined) standings.push([TOPICS.watchdog, watchdogStateOf(group)]);
-      const work = this.#work.get(group.name) ?? new PlannedWork();
-      this.#work.set(group.name, work);
+      const work = this.#work.getOrInsertComputed(group.name, () => new PlannedWork());
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
       return standings.map(([topic, { state, text }]) => {
         const isEnding = topic === TOPICS.outage && isPromoting(group);
@@ -161,9 +160,7 @@ export class ProtectionJudge {
   }
 
   #tallyOf({ good }: Topic, group = ''): Tally {
-    const tally = this.#tallies.get(`${good} ${group}`) ?? new Tally();
-    this.#tallies.set(`${good} ${group}`, tally);
-    return tally;
+    return this.#tallies.getOrInsertComputed(`${good} ${group}`, () => new Tally());
   }
 }
 

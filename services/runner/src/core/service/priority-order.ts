@@ -22,8 +22,7 @@ export class PriorityOrder {
     const { priority } = definition;
     if (priority === undefined) return true;
     const key = `${action} ${counts}`;
-    const range = this.#ranges.get(key) ?? this.#rangeFor(action, counts);
-    this.#ranges.set(key, range);
+    const range = this.#ranges.getOrInsertComputed(key, () => this.#rangeFor(action, counts));
     if (priority < range.from || priority > range.to) return false;
     return action !== 'promote' || !this.#awaitsCheckBelow(service, priority);
   }

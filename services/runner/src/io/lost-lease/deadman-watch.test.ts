@@ -1,10 +1,10 @@
 // Tests the files that koi-runner writes for koi-deadman. A shell reads them as root, so every value must be
 // quoted correctly.
 import { spawnSync } from 'node:child_process';
+import { quotePath } from '@koi/lib/base/quote-path';
 import test from 'ava';
 import * as fc from 'fast-check';
 import type { ScriptPlan } from '../script/script-wrapper.ts';
-import { quoteForShell } from '../script/script-wrapper.ts';
 import { parseResult } from './deadman-result.ts';
 import { orderNeedle, type WatchedService, watchText } from './deadman-watch.ts';
 
@@ -40,7 +40,7 @@ for (const shell of shells) {
     ];
     const property = fc.property(fc.array(anything, { maxLength: 20 }), (some) => {
       const words = [...odd, ...some];
-      const script = words.map((word) => `printf '%s\\0' ${quoteForShell(word)}`).join('\n');
+      const script = words.map((word) => `printf '%s\\0' ${quotePath(word)}`).join('\n');
       t.deepEqual(evaluate(shell, script), words);
     });
     await fc.assert(property, { numRuns: 10 });

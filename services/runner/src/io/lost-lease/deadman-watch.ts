@@ -2,13 +2,14 @@
 // the end of the lease and the deadlines after it. `watch` has the promoted services and their demote and stop
 // scripts. A root shell reads both, so every value is quoted. The next koi-runner and the wrappers of its
 // scripts read `lease` too, and koi-watchdog reads both.
+import { quotePath } from '@koi/lib/base/quote-path';
 import type { Duration } from '@koi/lib/base/time';
 import { deadmanTimes } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate } from '../../core/facts/effect.ts';
 import { cgroupMount } from '../process/cgroup-place.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
 import type { Removal } from '../script/script-plan.ts';
-import { quoteForShell, type ScriptPlan } from '../script/script-wrapper.ts';
+import type { ScriptPlan } from '../script/script-wrapper.ts';
 import type { FenceHook } from './fence.ts';
 
 /**
@@ -94,9 +95,9 @@ export function watchText(
   const lines = [
     // Until it has to act, koi-deadman reads only this line.
     `# ${ordered.length} promoted`,
-    `fence=${quoteForShell(fence?.file ?? '')}`,
+    `fence=${quotePath(fence?.file ?? '')}`,
     `fence_environment=${environmentText(fence?.environment ?? {})}`,
-    `cgroup_mount=${quoteForShell(cgroupMount() ?? '/dev/null')}`,
+    `cgroup_mount=${quotePath(cgroupMount() ?? '/dev/null')}`,
   ];
   const rows = ordered.map(rowOf);
   for (const [column, [name]] of ALL_COLUMNS.entries())
@@ -118,7 +119,7 @@ const knownRows = new WeakMap<WatchedService, Row>();
 
 function rowOf(service: WatchedService): Row {
   const row = knownRows.get(service) ?? {
-    words: ALL_COLUMNS.map(([, word]) => quoteForShell(word(service))),
+    words: ALL_COLUMNS.map(([, word]) => quotePath(word(service))),
     demote: environmentText(service.demote.environment),
     stop: environmentText(service.stop.environment),
   };
@@ -147,5 +148,5 @@ function environmentText(environment: Readonly<Record<string, string>>): string 
 }
 
 function arrayText(words: readonly string[]): string {
-  return `(${words.map(quoteForShell).join(' ')})`;
+  return `(${words.map(quotePath).join(' ')})`;
 }

@@ -2,8 +2,9 @@
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AgentService } from '@koi/gen/koi/agent/v1/agent_service_pb';
-import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
+import { unless } from '@koi/lib/base/files';
 import type { Duration } from '@koi/lib/base/time';
 import { type GrpcDefinition, grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { boundedText } from '@koi/lib/rpc/wire-value';
@@ -65,13 +66,8 @@ export class AgentConnection {
   static open(directory: AgentDirectory): AgentConnection | undefined {
     const process = directory.livingProcess;
     if (process === undefined || !existsSync(directory.socket)) return undefined;
-    try {
-      return new AgentConnection(directory, process);
-    } catch (error) {
-      // A script is just replacing the agent.
-      if (hasCode(error, 'ENOENT')) return undefined;
-      throw error;
-    }
+    // The socket is missing while a script replaces the agent.
+    return unless(['ENOENT'], () => new AgentConnection(directory, process));
   }
 
   /** Whether scripts would call the same process. */

@@ -4,6 +4,7 @@ import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
+import { quotePath } from '@koi/lib/base/quote-path';
 import { ACTIONS } from '@koi/lib/base/service-action';
 import { firstLineOf, HEAD_BYTES } from '@koi/lib/config/first-line';
 import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
@@ -12,7 +13,6 @@ import type { FolderEntry } from '@koi/lib/services/service-place';
 import { AGENT_FILE } from '@koi/lib/settings/agent-folders';
 import { FALLBACK, pathsInAgent } from '@koi/lib/settings/local-agent';
 import { fileNameOf } from '../process/text-file.ts';
-import { quoteForShell } from './script-wrapper.ts';
 
 /** The largest file that is copied. The state directory is in memory, and larger files are not scripts. */
 const FILE_BYTES_MAX = 256 * 1024;
@@ -166,7 +166,7 @@ function starterOf(copy: string): string {
 async function starterText(copy: string, final: string, { place }: FolderEntry) {
   const line = firstLineOf(copy, (await readFile(copy)).subarray(0, HEAD_BYTES));
   if (line.kind !== 'script') return undefined;
-  const words = [line.program, line.argument, final].filter(Boolean).map(quoteForShell);
+  const words = [line.program, line.argument, final].filter(Boolean).map(quotePath);
   return `exec ${words.join(' ')}${place.kind === 'executable' ? ' "$KOI_ACTION"' : ' "$@"'}\n`;
 }
 

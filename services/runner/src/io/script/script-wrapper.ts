@@ -1,6 +1,7 @@
 // Installs the wrapper, wrapper/koi-script, and writes its orders. The wrapper enters the service's cgroup, starts each
 // script as its child, and records how it ended. It survives koi-runner, so that this record is not lost.
 import { join } from 'node:path';
+import { quotePath } from '@koi/lib/base/quote-path';
 import { writeText } from '../process/text-file.ts';
 import { wrapperTexts } from './wrapper-files.ts';
 
@@ -9,12 +10,6 @@ export const EXIT_UNPLACED = 125;
 
 /** The umask of scripts: this process's own. It is read only once, because reading it changes it for a moment. */
 const MASK = process.umask().toString(8).padStart(4, '0');
-
-/** Quotes a word for a shell, with any characters. */
-export function quoteForShell(word: string): string {
-  // A program's argument cannot contain a NUL, and shells drop it.
-  return `'${word.replaceAll('\0', '').replaceAll("'", "'\\''")}'`;
-}
 
 /** Everything that koi-runner, or koi-deadman in its place, needs to run a script. */
 export interface ScriptPlan {
@@ -48,12 +43,12 @@ export function installWrapper(stateDirectory: string): string {
 export function orderText(plan: ScriptPlan): string {
   const { directory, file, parameters, output, environment } = plan;
   const exported = Object.entries(environment).map(
-    ([name, value]) => `${name}=${quoteForShell(value)}`,
+    ([name, value]) => `${name}=${quotePath(value)}`,
   );
   return [
-    `directory=${quoteForShell(directory)} file=${quoteForShell(file)} output=${quoteForShell(output)}`,
+    `directory=${quotePath(directory)} file=${quotePath(file)} output=${quotePath(output)}`,
     `mask=${MASK}`,
-    `set -- ${parameters.map(quoteForShell).join(' ')}`,
+    `set -- ${parameters.map(quotePath).join(' ')}`,
     `export ${exported.join(' ')}`,
     '',
   ].join('\n');

@@ -1,6 +1,7 @@
 // An amount of the log. Offsets count bytes or transactions, so a bare difference of two offsets
 // must not be compared with a limit.
 
+import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Dbms, OffsetUnit } from './dbms.ts';
 import type { Follower, Primary, Standby } from './snapshot.ts';
 
@@ -38,8 +39,8 @@ export function lagOf(
   };
 }
 
-/** Formats an amount of log for messages, such as "3 transactions", "12 kB" or "5 MB". */
+/** Formats an amount of log for messages, such as "3 transactions" or "5.0 MiB". */
 export function amountText({ unit, count }: Amount): string {
   if (unit === 'transactions') return count === 1n ? 'a transaction' : `${count} transactions`;
-  return count < 2n ** 20n ? `${(count >> 10n) + 1n} kB` : `${count >> 20n} MB`;
+  return formatBytes(count);
 }

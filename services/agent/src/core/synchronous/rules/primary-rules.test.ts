@@ -115,7 +115,7 @@ test('a check fails while commits wait long for a standby that gets further', (t
   t.is(checkAt(3_000, ['b'])?.result, 'passed');
   t.regex(
     checkAt(4_000, ['b'])?.text ?? '',
-    /^commits have waited 4 s for b, which is 18 MB behind/,
+    /^commits have waited 4 s for b, which is 18\.\d MiB behind/,
   );
   t.is(checkAt(4_000, ['b', 'c'])?.result, 'passed');
 });

@@ -1,6 +1,5 @@
 // `promote`: makes the server the primary if it has every confirmed commit. Otherwise the host declines, and koi
 // chooses another one or nobody.
-
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation, Needed } from '../../facts/invocation.ts';
 import type { End, Move } from '../../facts/move.ts';

@@ -48,7 +48,7 @@ test('a standby that has replayed everything needs only its promotion', (t) => {
 test('a backlog counts at the usual speed until koi has measured one', (t) => {
   const burst = statusAfter(standby(), replaying(AT.offset, AT.offset + 100n * MB));
   t.like(burst, { ending: 'standby', takeover: { backlog: 2_000 } });
-  t.regex(burst.takeover?.text ?? '', /^it needs about 2 s to replay 95 MB\. /);
+  t.regex(burst.takeover?.text ?? '', /^it needs about 2 s to replay 95\.\d MiB\. /);
   const looks = [0n, 10n, 20n].map((done) => replaying(done * MB, 120n * MB));
   t.is(Math.round(statusAfter(...looks).takeover?.backlog ?? 0), 10_000);
 });
@@ -67,7 +67,7 @@ test('transactions are not taken for bytes', (t) => {
 test('a few large transactions count by their bytes', (t) => {
   const { takeover } = mysqlStatusAfter(replaying(0n, 2n, { backlogBytes: 80n * MB }));
   t.is(takeover?.backlog, 8_000);
-  t.regex(takeover?.text ?? '', / 2 transactions \(76 MB\)\. /);
+  t.regex(takeover?.text ?? '', / 2 transactions \(76\.\d MiB\)\. /);
 });
 
 test('statements that outlast a look count with their whole time', (t) => {
