@@ -182,6 +182,16 @@ test("apt's output shows only if it fails", (t) => {
   t.deepEqual([status, stderr, stdout.includes('unpacking')], [0, '', false]);
 });
 
+test("a host without apt's package lists gets them", (t) => {
+  const { init, place } = workstation(t);
+  place.write('.', { 'koi.deb': '' });
+  place.write('bin', {
+    'apt-get': '#!/bin/sh\n[ "$1" != update ] || : >HERE/lists\n[ -e HERE/lists ]\n',
+  });
+  const { status, stderr } = init('a', '--package', join(place.folder, 'koi.deb'));
+  t.is(status, 0, stderr);
+});
+
 test('a virtual machine gets advice on the times, unless its koi.yaml has some', (t) => {
   const { init, place } = workstation(t);
   const head = 'cluster: x\nelectors: [{ name: a, address: "10.0.0.1:1" }]\n';

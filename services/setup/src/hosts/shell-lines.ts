@@ -13,9 +13,12 @@ import { asUser, type Host, inTurn, on, words } from './shell-host.ts';
 /** The path of the copied package. Only root can write there, so nobody else can replace the package. */
 const PACKAGE = '/var/cache/koi-package';
 
+/** On a new machine, unattended-upgrades often has the lock. */
+const APT_INSTALL = `apt-get install -y -o DPkg::Lock::Timeout=300 ${PACKAGE}.deb`;
+
 const INSTALLERS: Readonly<Record<PackageFormat, string>> = {
-  // On a new machine, unattended-upgrades often has the lock.
-  '.deb': `apt-get install -y -o DPkg::Lock::Timeout=300 ${PACKAGE}.deb`,
+  // A new machine may have no package lists yet, and apt needs them to fetch libatomic.
+  '.deb': `${APT_INSTALL} || { apt-get update && ${APT_INSTALL}; }`,
   '.rpm': `if command -v dnf; then dnf install -y ${PACKAGE}.rpm; else rpm -U --replacepkgs ${PACKAGE}.rpm; fi`,
   '.tar.gz': `mkdir ${PACKAGE} && tar -xzf ${PACKAGE}.tar.gz -C ${PACKAGE} && ${PACKAGE}/*/install`,
 };
