@@ -66,7 +66,7 @@ async function markReplaced({ run }: UpgradedHost, from: Layout, to: Layout): Pr
  */
 export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
-  // An earlier release repeats this step after it has removed the old data, and the directory of their hold.
+  // A stored upgrade can repeat this step after the old data, and the directory of their hold, have been removed.
   if (host.isOpen && !hasData(old.data)) return;
   if (!host.isOpen && host.has('complete')) {
     await renameControl(old, CONTROL, DISABLED);
