@@ -2,6 +2,7 @@
 // The tests check each effect, because the daemons continue if a unit forbids what such a program does.
 // test/static/tidy/tidy.test.ts requires that this file names each module of the daemons that starts a program.
 // Containers have no device for lost-lease/watchdog.ts, so test/kernel runs that one.
+// base/files.ts starts `sync` only for agents and koi-setup, never for a daemon.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ROOT } from '../../../packaging/bundles.ts';

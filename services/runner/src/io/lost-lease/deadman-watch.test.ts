@@ -145,8 +145,8 @@ test('services are ordered for demotion: without priority first, then from high 
     service('y'),
   ];
   const text = watchText(services, undefined);
-  t.regex(text, /^id=\('y' 'z' 'a' 'c' 'b'\)$/m);
-  t.regex(text, /^priority=\('' '' '20' '20' '1'\)$/m);
+  t.regex(text, /^id=\(y z a c b\)$/m);
+  t.regex(text, /^priority=\('' '' 20 20 1\)$/m);
 });
 
 test('without promoted services the file is valid too', (t) => {
