@@ -2,6 +2,7 @@
 // (P12).
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { isOutdated } from '@koi/lib/base/version';
 import { majorityOf } from '@koi/lib/config/timing-rules';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
@@ -155,7 +156,7 @@ function giveUp(
 }
 
 /** Throws unless the named hosts are known and silent, and the remaining electors are not a majority. */
-function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
+export function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
   const { electors } = via.config;
   if (cluster === undefined)
     throw refused('no elector answers', 'start koi-elector on the remaining hosts');
@@ -170,6 +171,15 @@ function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
   const alive = lost.find((name) => isHeard(cluster, name));
   if (alive !== undefined)
     throw refused(`${alive} is still responding, so it is not lost`, JUST_NOW);
+  // An elector that is refused as too old is not heard, although it may belong to a working majority.
+  const old = cluster.electors.find(
+    ({ name, build }) => lost.includes(name) && isOutdated(build?.version ?? ''),
+  );
+  if (old !== undefined)
+    throw refused(
+      `${old.name} is still running, so it is not lost, but its koi is too old to work with this one`,
+      'stop koi on all hosts, and upgrade the remaining ones',
+    );
   const left = electors.filter(({ name }) => !lost.includes(name)).length;
   if (cluster.leader !== '' && left < majorityOf(electors.length))
     throw refused(

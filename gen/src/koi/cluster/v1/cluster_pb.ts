@@ -97,7 +97,7 @@ export type Elector = Message<"koi.cluster.v1.Elector"> & {
   certificateExpiry?: Timestamp | undefined;
 
   /**
-   * Its build of koi. Absent: it is not connected to the answering elector.
+   * Its build of koi. Absent: it is not connected to the answering elector, and was not just refused as too old.
    *
    * @generated from field: koi.cluster.v1.Build build = 11;
    */

@@ -175,7 +175,7 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
   watchdog?: Watchdog | undefined;
 
   /**
-   * Its build of koi. Absent: it is not connected to the answering elector.
+   * Its build of koi. Absent: it is not connected to the answering elector, and was not just refused as too old.
    *
    * @generated from field: koi.cluster.v1.Build build = 22;
    */

@@ -1,6 +1,7 @@
 // Remembers which build of koi each connected daemon has, for `koi-admin get-cluster`.
 import { formatIdentity, type Identity } from '@koi/lib/base/identity';
 import { BUILD, type Build } from '@koi/lib/base/version';
+import type { OutdatedPeers } from './outdated-peers.ts';
 
 /** A build is only shown, so a longer text is cut instead of refused. */
 const TEXT_MAX = 64;
@@ -9,9 +10,11 @@ const TEXT_MAX = 64;
 export class PeerBuilds {
   /** By stream, oldest first. */
   readonly #builds = new Map<object, Build & { readonly identity: string }>();
+  readonly #outdated: OutdatedPeers | undefined;
 
   /** `name`: that of this elector, whose build is always known. */
-  constructor(name: string) {
+  constructor(name: string, outdated?: OutdatedPeers) {
+    this.#outdated = outdated;
     this.add(this, { role: 'elector', name }, BUILD);
   }
 
@@ -29,6 +32,8 @@ export class PeerBuilds {
   of(daemon: Identity): Build | undefined {
     const wanted = formatIdentity(daemon);
     const found = [...this.#builds.values()].findLast(({ identity }) => identity === wanted);
-    return found && { version: found.version, commit: found.commit };
+    return found
+      ? { version: found.version, commit: found.commit }
+      : this.#outdated?.buildOf(daemon);
   }
 }
