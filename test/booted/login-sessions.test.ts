@@ -75,7 +75,7 @@ async function workers(): Promise<readonly string[]> {
 /** Promotes a service whose program makes these calls. Returns a function that runs a script, for its exit code. */
 async function promote(agent: string, settings: Settings, calls: readonly string[]) {
   const home = `/opt/agents/${agent}`;
-  const run = async (action: string, reason = '', more = {}) => {
+  const run = async (action: string, reason = '') => {
     const variables = {
       ...scriptEnvironment(action, settings),
       ...ON_MASTER,
@@ -84,7 +84,6 @@ async function promote(agent: string, settings: Settings, calls: readonly string
       KOI_TELL: '/run/tell/50-trial',
       KOI_CGROUP: CGROUP,
       KOI_REASON: reason,
-      ...more,
     };
     const words = Object.entries(variables).map(([name, value]) => `'${name}=${value}'`);
     const command = `env -i ${words.join(' ')} ${home}/${action} >>/var/log/scripts.log 2>&1`;
@@ -156,13 +155,23 @@ for (const reason of ['planned', 'lost-lease']) {
   });
 }
 
-here('systemd-timer: the removal of the service leaves no drop-in', async (t) => {
+here('systemd-timer: a stop leaves no drop-in', async (t) => {
   const dropIns = () => guest.type('systemctl show -P DropInPaths batch');
   await guest.type('rm -f /var/lib/systemd/timers/stamp-batch.timer');
   const run = await promote('systemd-timer', { unit: 'batch' }, DETACHED);
   t.regex(await dropIns(), /zz-koi-trace/);
-  t.is(await run('stop', 'planned', { KOI_IS_REMOVED: '1' }), 0);
+  t.is(await run('stop', 'planned'), 0);
   t.is(await dropIns(), '\n');
+});
+
+here("systemd-unit: an administrator's own timer slack marks nothing", async (t) => {
+  const slack = '/run/systemd/system/job.service.d/zzz.conf';
+  await guest.type(`mkdir -p $(dirname ${slack}) && printf '[Service]\\nTimerSlackNSec=20us\\n' >${slack}
+    systemctl daemon-reload && systemd-run -p TimerSlackNSec=20us su - worker -c 'exec sleep 996'`);
+  t.teardown(async () => void (await guest.type(`rm ${slack} && systemctl daemon-reload`)));
+  const run = await promote('systemd-unit', { unit: 'job.service' }, CALLS);
+  t.is(await run('demote', 'planned'), 0);
+  t.is((await guest.attempt(`pgrep -xf 'sleep 996'`)).code, 0);
 });
 
 here("ocf: a demotion ends the login sessions that the agent's stop has left", async (t) => {
