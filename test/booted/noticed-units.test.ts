@@ -3,6 +3,7 @@
 import { cpSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { readTraits } from '@koi/lib/settings/agent-traits';
 import test, { type ExecutionContext } from 'ava';
 import { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { ON_MASTER, ROOT, scriptEnvironment } from '../programs/agents/trial-service.ts';
@@ -412,9 +413,11 @@ here('koi-setup finds what belongs to a unit, and gives its socket back', async 
   );
   const leaver =
     "{ role: 'primary', setting: (name) => ({ unit: 'shop', triggers: 'shop.socket' })[name] ?? '' }";
+  const traits = await readTraits(join(ROOT, 'agents/systemd-unit'));
+  const declared = JSON.stringify(traits['hand-back']).replaceAll('"', "'");
   await call(
     'leaving/unit-release.ts',
-    `it.SYSTEMD_UNIT.release(${leaver}, it.SYSTEMD_UNIT.inspect(${leaver}))`,
+    `it.SYSTEMD_UNIT.release(${leaver}, it.SYSTEMD_UNIT.inspect(${leaver}, ${declared}))`,
   );
   t.is(
     await guest.type('systemctl is-enabled shop.socket; systemctl is-active shop'),
