@@ -102,7 +102,11 @@ withPostgres('no file is replaced by one with which the server would not start',
       "ssl = on\nssl_cert_file = '/absent.pem'",
       /ssl_cert_file refers to \/absent.pem/,
     ],
-    ['main/conf.d/a.conf', 'shared_buffers = 8000GB', /needs [\d.]+ TiB of memory, but this host has/],
+    [
+      'main/conf.d/a.conf',
+      'shared_buffers = 8000GB',
+      /needs [\d.]+ TiB of memory, but this host has/,
+    ],
     ['data/postgresql.auto.conf', "lc_time = 'xx_XX'", /locale xx_XX, .* is missing/],
     [
       'data/postgresql.auto.conf',

@@ -65,7 +65,11 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
     { hosts: [AWAY], slots: [{ ...SLOT, start: null }] },
     /^drop .* invalidated it$/,
   ],
-  ['much WAL gets a warning', { hosts: [AWAY], end: 12n * GB }, /3\.\d GiB .*_slot\('koi__wal_db_1'\)$/],
+  [
+    'much WAL gets a warning',
+    { hosts: [AWAY], end: 12n * GB },
+    /3\.\d GiB .*_slot\('koi__wal_db_1'\)$/,
+  ],
   ['the disk comes first', { hosts: [AWAY], end: 15n * GB }, /^drop .* more space/],
   ['a slot without room is not made again', { slots: [], end: 15n * GB }, NOTHING],
   ['a lost slot goes', { slots: [{ ...SLOT, start: null }] }, /^drop .* invalidated/],
