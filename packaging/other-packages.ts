@@ -14,7 +14,12 @@ import { ROOT } from './bundles.ts';
 import type { Processor } from './processors.ts';
 
 /** Files that only Debian's own tools read. */
-const DEBIAN_ONLY = ['usr/share/lintian', 'etc/needrestart', 'usr/share/doc/koi/README.Debian.gz'];
+const DEBIAN_ONLY = [
+  'usr/share/lintian',
+  'etc/chrony',
+  'etc/needrestart',
+  'usr/share/doc/koi/README.Debian.gz',
+];
 
 /**
  * The file that administrators change, and the directories that belong to koi or that other packages may not have
@@ -110,7 +115,7 @@ AutoReqProv: no
 Requires: /bin/sh /bin/bash /usr/bin/perl /usr/bin/chrt systemd tar
 Requires: perl(Config) perl(Cwd) perl(Errno) perl(Fcntl) perl(File::Basename) perl(POSIX) perl(Socket)
 Requires: libatomic.so.1()(64bit)
-Suggests: rsync >= 3.2.5
+Suggests: rsync >= 3.5.0
 %global debug_package %{nil}
 %global _build_id_links none
 %global __os_install_post %{nil}

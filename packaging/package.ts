@@ -53,6 +53,7 @@ const FILES: readonly (readonly [string, string])[] = [
   ['agents', 'payload/usr/share/koi/agents'],
   ['proto/koi', 'payload/usr/share/koi/proto/koi'],
   ['packaging/debian/koi.yaml', 'payload/etc/koi/'],
+  ['packaging/debian/chrony.conf', 'payload/etc/chrony/conf.d/koi.conf'],
   ['packaging/debian/needrestart.conf', 'payload/etc/needrestart/conf.d/koi.conf'],
   ['packaging/debian/sysctl.conf', 'payload/usr/lib/sysctl.d/00-koi.conf'],
   ['systemd/koi-elector.service', 'debian/koi.koi-elector.service'],
@@ -116,7 +117,7 @@ function layOut(place: string, node: string): void {
     const target = join(place, to, to.endsWith('/') ? basename(from) : '');
     cpSync(join(ROOT, from), target, { recursive: true });
   }
-  for (const name of ['koi.yaml', 'needrestart.conf', 'sysctl.conf']) {
+  for (const name of ['chrony.conf', 'koi.yaml', 'needrestart.conf', 'sysctl.conf']) {
     rmSync(join(place, 'debian', name));
   }
   const payload = join(place, 'payload');
