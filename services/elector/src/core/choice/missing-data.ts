@@ -1,5 +1,6 @@
 // Tells the administrator why an election waits for data that the hosts in sync have not reported, and what to do.
 import { type DataPoint, describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
+import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { commandFor } from '../facts/charter.ts';
 import { describeRemoved, hasRemoved } from './forgotten-service.ts';
 import type { RuleInput } from './rule-input.ts';
@@ -81,7 +82,8 @@ function describeMissing(
   const mayHaveData = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
   const copies = others.flatMap((host) => {
     const { data = NO_DATA } = serviceOf(input.roster.get(host), service) ?? {};
-    return data === NO_DATA ? [] : [{ host, data }];
+    // A Redis without data reports 0.0, followed by a number that only breaks ties.
+    return compareServiceData(data, '0.1') < 0 ? [] : [{ host, data }];
   });
   if (mayHaveData.length === 0 && copies.length > 0) {
     const doubt = `the data on ${hostsIn(copies).join(' and ')} may lack ${last}`;
