@@ -15,11 +15,28 @@
     disable_gpg_check: true
   when: koi_package.endswith('.rpm')
 
+- name: check whether the host is a virtual machine
+  ansible.builtin.command: systemd-detect-virt --vm --quiet
+  register: koi_vm
+  changed_when: false
+  failed_when: false
+
 - name: make the CA and the configuration
   ansible.builtin.command:
     cmd: "koi-setup pki init --cluster {{ koi_cluster }} --name {{ koi_hosts[0] }} {{ koi_hosts | join(' ') }}"
     creates: /etc/koi/pki/ca.pem
+  register: koi_ca
   when: inventory_hostname == koi_hosts[0]
+
+# The other hosts get a copy of this file.
+- name: give a new cluster of virtual machines longer timeouts
+  ansible.builtin.lineinfile:
+    path: /etc/koi/koi.yaml
+    regexp: "^timing:"
+    line: "timing: virtual"
+  when:
+    - koi_ca is changed and koi_timing | length == 0
+    - 0 in ansible_play_hosts | map('extract', hostvars, ['koi_vm', 'rc'])
 
 - name: check whether the host has its certificate
   ansible.builtin.stat:
@@ -44,6 +61,28 @@
     stdin: "{{ koi_bundle.stdout }}"
   no_log: true
   when: not koi_key.stat.exists
+
+- name: check whether the host has the CA
+  ansible.builtin.stat:
+    path: /etc/koi/pki
+  register: koi_pki
+
+- name: pack the CA
+  ansible.builtin.shell:
+    cmd: "set -o pipefail; tar -c -C /etc/koi pki | base64"
+    executable: /bin/bash
+  delegate_to: "{{ koi_hosts[0] }}"
+  register: koi_authority
+  changed_when: false
+  no_log: true
+  when: not koi_pki.stat.exists and inventory_hostname not in koi_witnesses
+
+- name: unpack it on the host
+  ansible.builtin.shell:
+    cmd: base64 --decode | tar -x -C /etc/koi
+    stdin: "{{ koi_authority.stdout }}"
+  no_log: true
+  when: koi_authority is not skipped
 
 - name: set the times
   ansible.builtin.lineinfile:
