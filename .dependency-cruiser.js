@@ -143,6 +143,7 @@ const PURE_FILES = [
   'protocol/leftover',
   'protocol/link-fault',
   'protocol/report',
+  'protocol/reported-agent',
   'protocol/service-data',
   'protocol/service-health',
   'protocol/service-view',

@@ -2,7 +2,7 @@ summary: a program that runs in the foreground and has no systemd unit
 description: |
   koi starts and stops the program, either on the master only or on every host, and writes its output to koi's log. If
   the program exits on its own, koi treats that as a failure of the service, and the host stops being the master. koi
-  starts the program again after `recovery.delay`, up to `recovery.attempts` times in a row.
+  starts the program again after `recovery.delay`.
 
   For a worker that exits with code 0 after each batch, set `restart: on-success`. koi then restarts it after
   `restart-delay`. On the master, it does so only while the host still holds its lease, the short-lived permission to

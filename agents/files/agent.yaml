@@ -4,9 +4,9 @@ description: |
   however, the changes of the last few seconds can be missing until that host comes back. Deletions are copied too, so
   this is not a backup.
 
-  All hosts need rsync and the cluster's certificates. Give the service a lower priority than the application, so that
-  the last files are copied after the application has stopped. In the manual, reference/files.md describes the rules
-  and limits.
+  All hosts need rsync 3.5 and the cluster's certificates. Give the service a lower priority than the application, so
+  that the last files are copied after the application has stopped. In the manual, reference/files.md describes the
+  rules and limits.
 settings:
   directory:
     summary: the directories to copy, as absolute paths without symbolic links
@@ -21,6 +21,14 @@ settings:
     type: text
     many: true
     example: /thumb
+  may-lose:
+    summary: |
+      the kinds of data that a failover may corrupt; without this, koi is not READY while a directory contains a SQLite
+      database, a Git repository, a maildir, or the files of a database server
+    type: choice
+    choices: [sqlite, git, maildir, server-data]
+    many: true
+    example: git
   first-host:
     summary: the host whose files are copied to the others at the start; defaults to the master
     type: text

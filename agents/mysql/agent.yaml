@@ -38,6 +38,14 @@ settings:
     summary: how far the `delayed-replicas` stay behind the primary
     type: duration
     default: 1h
+  may-lose:
+    summary: |
+      the kinds of data that a failover may lose or corrupt; without this, koi is not READY while the server has tables
+      of MyISAM, Aria, MEMORY, CSV or ARCHIVE
+    type: choice
+    choices: [non-innodb-tables]
+    many: true
+    example: non-innodb-tables
   differs:
     summary: |
       the settings, plugins and libraries that are allowed to differ between a standby and the primary; use the names
@@ -49,6 +57,11 @@ settings:
     summary: the server's port, which must be the same on all hosts
     type: number
     default: 3306
+  peer-addresses:
+    summary: further addresses from which koi's accounts may log in, for hosts that connect through NAT
+    type: address
+    many: true
+    example: 198.51.100.7
   configuration:
     summary: the server's configuration file; defaults to the one that the installed package uses
     type: path

@@ -24,8 +24,8 @@ description: |
   the result of the demote action, as Pacemaker does.
 
   Killing processes does not release a mount, a volume group, an array or an export. So if you use `Filesystem`,
-  `LVM-activate` or a similar agent, koi warns about each host that has neither a fence hook nor a working watchdog.
-  To set up a watchdog, run `koi-setup watchdog`.
+  `LVM-activate` or a similar agent, each possible master needs a working watchdog or a fence hook. Otherwise
+  `koi-setup add-service` refuses the service, and koi is not READY. To set up a watchdog, run `koi-setup watchdog`.
 
   koi also warns if you manage a DRBD resource through an OCF agent, because it does not protect that resource's data.
   A secondary with outdated data still reports UpToDate, so koi might promote it. Use koi's own `drbd` agent instead.

@@ -47,6 +47,14 @@ settings:
       `koi-admin promote HOST --accept-loss` has the same effect
     type: number
     example: 7
+  may-lose:
+    summary: |
+      the kinds of data whose loss in every switchover you accept; without this, koi refuses planned work that would
+      empty unlogged tables or drop logical slots
+    type: choice
+    choices: [unlogged-tables, logical-slots]
+    many: true
+    example: unlogged-tables
   differs:
     summary: |
       the settings, files, extensions and locales that are allowed to differ between a standby and the primary; use

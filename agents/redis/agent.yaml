@@ -28,7 +28,9 @@ settings:
     type: number
     default: 6379
   min-replicas-to-write:
-    summary: how many replicas must be keeping up with the master; if there are fewer, the master refuses writes
+    summary: |
+      how many replicas must be keeping up with the master; if there are fewer, the master refuses writes; with 0, the
+      master needs one only while a replica in sync is connected
     type: number
     default: 0
   read-replicas:
@@ -37,7 +39,8 @@ settings:
     many: true
     example: d
   accept-loss:
-    summary: the epoch of a former master whose data you accept losing; koi's log shows which number to use
+    summary: |
+      lets this host discard data that the master lacks, and replicate again; koi's warning shows which number to use
     type: number
     example: 7
   differs:

@@ -45,7 +45,8 @@ description: |
   If you change the list of addresses, the master adds the new ones and removes the obsolete ones, without touching
   the rest. If it cannot take one of the new addresses, it changes nothing, and its `addresses` check fails.
 
-  If the other services in the group are all databases that koi manages, one of them must listen on the address.
+  A database of the same group that is configured for localhost also listens on the addresses, from its next restart
+  on. If the other services in the group are all databases that koi manages, one of them must listen on the address.
   Otherwise the `has-listener` check fails, unless you set `foreign-listener`.
 
   Do not list a host's own address. koi never adds or removes such an address, and reports it as a problem. When koi
@@ -83,7 +84,9 @@ settings:
     required: true
     example: [192.0.2.10/32, "2001:db8::10/128"]
   foreign-listener:
-    summary: set this to true if a program that koi does not manage, such as a proxy, serves clients at these addresses
+    summary: |
+      set this to true if a program that koi does not manage, such as a proxy, serves clients at these addresses; koi
+      then does not make the group's databases listen on them
     type: boolean
   bgp-sessions:
     summary: the names of the BGP protocols in BIRD that announce the addresses; koi checks them on each host

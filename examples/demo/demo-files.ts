@@ -84,6 +84,7 @@ runner:
   socket: ${host}/runner.sock
 # The protocol times are the defaults. These times are short, so that the demo has no pauses.
 timing: { status: 2s, initialPromotion: 2s }
+notify: off
 recovery: { delay: 5s }
 http: { listen: "${page}" }
 `;

@@ -217,7 +217,7 @@ here('a report has all hosts, and no secret', async (t) => {
 });
 
 here(
-  'when the host with the CA is installed anew, init refuses, and the page leads out',
+  'when the first host is installed anew, init refuses, and without a CA the page leads out',
   async (t) => {
     t.timeout(600_000);
     const since = performance.now();
@@ -234,6 +234,11 @@ here(
       (await attempt('e', 'koi-setup init a b d --package koi.deb')).err,
       /b already belongs to a cluster/,
     );
+    t.regex(
+      await type('b', 'koi-setup add-host a --package koi.deb --dry-run'),
+      /copies the CA from b to a/,
+    );
+    for (const host of ['b', 'd']) await type(host, 'rm -r /etc/koi/pki');
     t.regex(
       (await attempt('b', 'koi-setup add-host a --package koi.deb')).err,
       /none of the reachable hosts has .*CA/,

@@ -122,7 +122,12 @@ export class Guest {
       ...visible.map((path) => `--bind-ro=${path}`),
     ];
     const machine = spawn(command, parameters, {
-      env: { PATH, SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' },
+      // As on a real host, root may change the sysctls of the guest's own network.
+      env: {
+        PATH,
+        SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1',
+        SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network',
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     for (const output of [machine.stdout, machine.stderr]) {

@@ -50,7 +50,12 @@ let newest = 0;
 
 test.before('install', async (t) => {
   t.timeout(900_000);
-  cluster = await UpgradeCluster.open({ debian: 'bookworm', homes: HOMES, before: LAYOUT });
+  cluster = await UpgradeCluster.open({
+    debian: 'bookworm',
+    homes: HOMES,
+    before: LAYOUT,
+    settings: () => 'may-lose: unlogged-tables\n',
+  });
   await cluster.sql(
     'a',
     `create database "the shop"; create tablespace space location '/srv/space'`,

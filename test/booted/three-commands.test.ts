@@ -23,7 +23,6 @@ const OWN_SERVER = `set -e
 apt-get install -y --no-install-recommends postgresql postgresql-${VERSION}-cron
 cd /etc/postgresql/${VERSION}/main
 cat >>postgresql.conf <<'END'
-listen_addresses = '*'
 max_connections = 150
 shared_preload_libraries = 'pg_stat_statements,pg_cron'
 cron.database_name = 'shop'
@@ -101,7 +100,13 @@ async function assertNoLoss(t: ExecutionContext, hosts = PAIR): Promise<void> {
 
 test.before('boot, and give a its database', async (t) => {
   t.timeout(900_000);
-  const packages = ['postgresql', `postgresql-${VERSION}-cron`, 'haproxy', 'redis-server'];
+  const packages = [
+    'postgresql',
+    `postgresql-${VERSION}-cron`,
+    'haproxy',
+    'redis-server',
+    'chrony',
+  ];
   desk = await Workstation.open(trialPackage(), HOSTS, packages);
   database = new PostgresGuests(desk.guests);
   await desk.host('a').type(OWN_SERVER);
@@ -130,12 +135,20 @@ here('three commands protect a database with extensions and its own rule', async
   t.regex(status, /READY/);
   t.is(url.replaceAll('.acme.test', ''), recommendedUrl('postgresql'));
   await assertNoLoss(t);
+  // Debian gives a host's own name a loopback address.
+  await desk.host('a').type(`psql -Xc '' '${url}&password=secret'`);
   t.is(await desk.host('c').property('koi-runner', 'ActiveState'), 'inactive');
   for (const host of PAIR) {
     t.is(await sql(host, 'show cron.database_name'), 'shop');
     t.is(await desk.host(host).type('koi-admin failures'), 'no failures have been recorded\n');
     t.is(await desk.host(host).type('systemctl --failed --no-legend'), '');
   }
+});
+
+here("chrony reads koi's limit on its slew", async (t) => {
+  const witness = desk.host('c');
+  await witness.type('systemctl mask chrony && apt-get install -y --no-install-recommends chrony');
+  t.regex(await witness.type('chronyd -p'), /^maxslewrate 10000$/m);
 });
 
 here('the primary loses power, and the application loses no row', async (t) => {

@@ -111,7 +111,8 @@ here('the lines for new certificates move no role', async (t) => {
   const certificate = () => cluster.guest('c').type('cat /etc/koi/tls/host.pem');
   const before = await certificate();
   const since = Date.now();
-  await cluster.typeLines(new MarkedPage('operation/certificates.md').lines('renew'));
+  await cluster.guest('a').type(new MarkedPage('operation/certificates.md').line('renew'));
+  await cluster.guest('b').type('test -s /etc/koi/pki/ca.pem');
   t.not(await certificate(), before);
   // The daemons find the files some seconds later, and then connect again.
   for (const host of ['a', 'b', 'c'])

@@ -160,6 +160,12 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
     test: 'redis/core/decisions.test.ts',
   },
   {
+    database: 'Redis',
+    why: 'in the stories, a status has reset the setting before a former master is elected again',
+    rules: ['need-no-replica-at-first'],
+    test: 'redis/core/decisions.test.ts',
+  },
+  {
     database: 'Files',
     why: 'A simulated host has no directories.',
     rules: [

@@ -58,7 +58,6 @@ test('the shortest file gets every default', (t) => {
     },
     services: {},
     recovery: {
-      attempts: 120,
       delay: 10_000,
       factor: 1,
       reset: 1_800_000,

@@ -2,6 +2,7 @@
 // that other users can read. A program that cannot be run causes a warning.
 import { resolve, sep } from 'node:path';
 import type { Config, Daemon } from './config.ts';
+import { lacksReceiver } from './config.ts';
 import { isLoopback } from './config-address.ts';
 import { ConfigError, type ConfigProblem, problemWith } from './config-error.ts';
 import { type LoadOptions, loadConfig } from './config-file.ts';
@@ -66,7 +67,7 @@ export function configWarnings(config: Config, daemon?: Daemon): readonly string
     return why === '' ? [] : [`${key}: ${path} ${why}: ${without}`];
   });
   const { notify } = config;
-  if (notify?.people === undefined && notify?.decisions.length === 0)
+  if (notify !== undefined && lacksReceiver(notify))
     warnings.push('notify has no recipient: set people, webhook or program');
   if (config.tls !== 'insecure') return warnings;
   const open = config.electors.filter(({ address }) => !isLoopback(address));

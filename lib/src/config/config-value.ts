@@ -148,17 +148,23 @@ export const address = text('an address like 10.0.0.1:42012 or "[fd00::1]:42012"
 );
 
 /** A schema for the URL of a webhook. Messages do not show the URL, since it often contains a secret. */
-export const webhook = text('an address that begins with https:// or http://', httpUrl, true);
-
-/** Like `webhook`, for a key that also takes a path, which another schema reads. */
-export const webhookOrPath = text(
-  'an address that begins with https:// or http://, or the full path of a program',
-  httpUrl,
+export const webhook = text(
+  'an address that begins with https://, http:// or file:/',
+  webhookUrl,
   true,
 );
 
-function httpUrl(written: string): string | undefined {
+/** Like `webhook`, for a key that also takes a path, which another schema reads. */
+export const webhookOrPath = text(
+  'an address that begins with https://, http:// or file:/, or the full path of a program',
+  webhookUrl,
+  true,
+);
+
+/** `file:/PATH` names a file with the address, which is a secret. Only the elector reads that file. */
+function webhookUrl(written: string): string | undefined {
   const url = URL.parse(written);
+  if (written.startsWith('file:/')) return url?.host === '' ? url.href : undefined;
   return url !== null && /^https?:$/.test(url.protocol) ? url.href : undefined;
 }
 

@@ -1,5 +1,6 @@
 // Every key of koi.yaml with its type and default. To add a key, add it to the schema and to koi.yaml(5). If a reload
 // applies it, also add it to `RELOADED`.
+import { fileURLToPath } from 'node:url';
 import * as v from 'valibot';
 import { GROUP_NAME } from '../base/group-name.ts';
 import { COMMON_ACTIONS } from '../base/service-action.ts';
@@ -76,8 +77,8 @@ const services = value.optionalSection({
 
 /** When koi retries a failed service automatically. */
 const recovery = value.optionalSection({
-  /** How many failures in a row are retried; 0: none. */
-  attempts: v.optional(value.integer(0, 1_000_000), '120'),
+  /** How many failures in a row are retried; 0: none. Absent: all of them. */
+  attempts: v.optional(value.integer(0, 1_000_000)),
   delay: v.optional(value.duration(1), '10s'),
   /** The delay grows by this factor with each failure. */
   factor: v.optional(value.number(1, 8), '1'),
@@ -110,6 +111,22 @@ export interface Notify {
   readonly after: Duration;
   /** These get every decision and every change of the master. */
   readonly decisions: readonly Receiver[];
+  /** Whether the administrator has declined notifications, with `notify: off`. */
+  readonly isOff?: true;
+}
+
+/** Whether nobody would be notified, although the administrator has not said so. */
+export function lacksReceiver(notify: Notify | undefined): boolean {
+  return (
+    notify === undefined ||
+    (!notify.isOff && notify.people === undefined && notify.decisions.length === 0)
+  );
+}
+
+/** Returns the file that a receiver needs on this host: its program, or the file with its webhook's address. */
+export function fileOfReceiver(receiver: Receiver): string | undefined {
+  if (receiver.kind === 'program') return receiver.file;
+  return receiver.url.startsWith('file:') ? fileURLToPath(receiver.url) : undefined;
 }
 
 const NOTIFY_AFTER: Duration = 30_000;
@@ -132,7 +149,13 @@ function notifySchema(path: ReturnType<typeof value.pathIn>) {
   const short = value.mapped(program, (one): Notify => {
     return { people: undefined, after: NOTIFY_AFTER, decisions: [one] };
   });
-  return v.lazy((input) => (typeof input === 'string' ? short : section));
+  const off = value.mapped(v.unknown(), (): Notify => {
+    return { people: undefined, after: NOTIFY_AFTER, decisions: [], isOff: true };
+  });
+  return v.lazy((input) => {
+    if (value.parseBoolean(input) === false) return off;
+    return typeof input === 'string' ? short : section;
+  });
 }
 
 /**

@@ -202,6 +202,7 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
     { startTime: 1_000, serving: true, servedTime: undefined },
     { startTime: 1_000, serving: false, servedTime: 2_000 },
   ),
+  followed: fc.constantFrom(undefined, 7),
   boot: fc.constantFrom(undefined, { machine: '4f2a', id: '9c01' }),
   awaitsStatus: fc.constantFrom(undefined, true),
   memoryProblem: fc.constantFrom(undefined, 'no cgroup has the memory controller'),

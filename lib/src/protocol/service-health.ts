@@ -8,7 +8,15 @@ export const CHECK_RESULTS = ['failed', 'warning', 'passed'] as const;
 export type CheckResult = (typeof CHECK_RESULTS)[number];
 
 /** What a check prevents while it does not pass: see `Prevents` in service.proto. */
-export const PREVENTED = ['serving', 'some-clients', 'move', 'restart', 'restore', 'use'] as const;
+export const PREVENTED = [
+  'serving',
+  'some-clients',
+  'move',
+  'restart',
+  'restore',
+  'use',
+  'step-down',
+] as const;
 export type Prevented = (typeof PREVENTED)[number];
 
 /** R5: the warning of the agent `files` that a host has set files aside. */
@@ -118,6 +126,15 @@ export function describeRestartHarm({ name, text }: Pick<Check, 'name' | 'text'>
   const harm =
     name === 'configuration-starts' ? 'would not start again' : 'must not be restarted now';
   return `${harm}: ${text}`;
+}
+
+/** Formats why the master must keep its role, from the check of one of its services that prevents a step-down. */
+export function describeStepDownLoss(
+  master: string,
+  service: string,
+  { text }: Pick<Check, 'text'>,
+): string {
+  return `${service} would lose data if ${master} stepped down: ${text}`;
 }
 
 /**

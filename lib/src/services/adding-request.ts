@@ -49,13 +49,16 @@ export const AddingRequest = v.variant('kind', [
   InventoryQuestion,
   // `version`: the one that the first package must have. Empty: any.
   request('install', { packages: Names, version: v.string() }),
+  // Does nothing if the host has an rsync that koi can use.
+  request('install-rsync', {}),
+  // For `remove-host`: drops the replication slots that keep WAL for that host.
+  request('forget-host', { name: v.string() }),
   request('create-cluster', { cluster: DebianCluster, port: v.number() }),
   // Stops an empty cluster, also for the next boot.
   request('stop-cluster', { cluster: DebianCluster }),
   request('create-data', { agent: v.string() }),
   // Does nothing if the file has a password.
   request('make-password', { file: v.string(), agent: v.string(), settings: Written }),
-  request('open-redis', { settings: Written }),
   // Prints secrets, for `configure-pooler`.
   request('pack-logins', { database: Written }),
   request('configure-pooler', { file: v.string() }),

@@ -41,3 +41,19 @@ export function orderWarning(files: Ordered, application: Ordered): string | und
 }
 
 type Ordered = { readonly name: string; readonly priority?: number | undefined };
+
+/** With an older rsync, a user who changes symbolic links during a copy can make root read or write other files. */
+const OLDEST_RSYNC = '3.5.0';
+
+/** Returns why koi does not use the rsync whose `--version` has printed this text, or undefined if it does. */
+export function objectionToRsync(banner: string): string | undefined {
+  const version = /version v?(\d+\.\d+\.\d+)/.exec(banner)?.[1];
+  if (version !== undefined && version.localeCompare(OLDEST_RSYNC, 'en', { numeric: true }) >= 0)
+    return undefined;
+  const fact =
+    version === undefined
+      ? 'rsync is not installed on this host'
+      : `rsync ${version} lets a local user make root write outside the copied directories`;
+  const remedy = 'with apt install rsync or dnf install rsync, or else put it into /usr/local/bin';
+  return `${fact}: install rsync ${OLDEST_RSYNC} or later ${remedy}`;
+}

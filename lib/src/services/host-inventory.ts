@@ -73,6 +73,16 @@ export const UserDatabase = v.object({ name: v.string(), owner: v.string() });
 
 export type UserDatabase = v.InferOutput<typeof UserDatabase>;
 
+/** A kind of data that the setting `may-lose` has to name before koi manages a server. */
+const Risk = v.object({
+  /** Root writes it into the service's file, which then refuses a kind that the agent does not know. */
+  kind: v.pipe(v.string(), v.regex(/^[a-z-]+$/)),
+  text: v.string(),
+  remedy: v.string(),
+});
+
+export type Risk = v.InferOutput<typeof Risk>;
+
 /** A database server, whether it runs or not. */
 const FoundServer = v.object({
   /** Tells the servers of one host apart: PostgreSQL's setting `cluster`, or the server's program. */
@@ -118,11 +128,13 @@ const FoundServer = v.object({
   isParked: v.optional(v.boolean()),
   /** PostgreSQL: whether it archives its WAL. */
   archives: v.optional(v.boolean()),
-  /** The addresses on which it will listen under koi. Absent: all, or they are unknown. */
+  /** The data that koi's switchovers or failovers would destroy. */
+  risks: v.optional(listOf(Risk)),
+  /** The addresses in its configuration. Absent: it is local only, listens on all, or they are unknown. */
   bind: v.optional(Names),
   /** FILE:LINE of these addresses. */
   bindPlace: v.optional(v.string()),
-  /** PostgreSQL and Redis: whether it listens on loopback alone. */
+  /** Whether it listens on loopback alone, so that koi chooses its other addresses. */
   isLocalOnly: v.optional(v.boolean()),
   /** Redis: the digest of the password in its configuration. Absent: it has none. */
   password: v.optional(v.string()),
@@ -192,7 +204,16 @@ export const AgentInventory = v.object({
   unit: v.optional(FoundUnit),
   timer: v.optional(FoundTimer),
   /** For the agent `files`: the directories that this host lacks, and what the others contain. */
-  directories: v.optional(v.object({ missing: Names, files: v.number(), bytes: v.number() })),
+  directories: v.optional(
+    v.object({
+      missing: Names,
+      files: v.number(),
+      bytes: v.number(),
+      lacksRsync: v.optional(v.boolean()),
+    }),
+  ),
+  /** The sysctls `ip_nonlocal_bind` that are 0 and that root cannot change, as in some containers. */
+  lockedSysctls: v.optional(Names),
   /** The addresses of each interface, with their prefix lengths. */
   interfaces: v.optional(v.record(v.string(), Names)),
 });

@@ -15,8 +15,10 @@ export const InventoryRequest = v.object({
    * - find-own: only the server that the agent would choose with these settings.
    * - secrets: what the server's clients log in with.
    * - configure: changes the files of a new installation, so that the service can work.
+   * - forget-host: drops what PostgreSQL keeps for `host`, which has left the cluster.
    */
-  step: v.picklist(['find', 'find-own', 'secrets', 'configure']),
+  step: v.picklist(['find', 'find-own', 'secrets', 'configure', 'forget-host']),
+  host: v.optional(v.string()),
   service: CopyRequest.entries.service,
   password: CopyRequest.entries.password,
   /** The TCP ports on which something listens. */

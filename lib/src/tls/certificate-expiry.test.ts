@@ -12,7 +12,7 @@ const leaf = {
 const authority = { ...leaf, subject: 'CN=koi CA of shop', ca: true };
 
 test("there is no warning for most of a certificate's life", (t) => {
-  t.is(describeExpiry(leaf, END - 31 * DAY), undefined);
+  t.is(describeExpiry(leaf, END - 91 * DAY), undefined);
 });
 
 for (const [left, said] of [
@@ -30,10 +30,10 @@ for (const [left, said] of [
   });
 }
 
-test('a warning about a CA names the command for a CA', (t) => {
+test('a warning about a CA names the CA', (t) => {
   t.regex(
     describeExpiry(authority, END - DAY) ?? '',
-    /the CA certificate \(CN=koi CA of shop\) .*pki renew --ca/,
+    /the CA certificate \(CN=koi CA of shop\) .*renew-certificates/,
   );
 });
 

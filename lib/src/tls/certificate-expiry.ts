@@ -1,15 +1,15 @@
-// Describes the end of a certificate, from 30 days before it.
+// Describes the end of a certificate, from 90 days before it.
 import type { X509Certificate } from 'node:crypto';
 import type { Duration, WallTime } from '../base/time.ts';
 
 export const DAY: Duration = 86_400_000;
 
 /** How long before its end a certificate is warned about. */
-export const NOTICE: Duration = 30 * DAY;
+export const NOTICE: Duration = 90 * DAY;
 
 type Dated = Pick<X509Certificate, 'subject' | 'validToDate' | 'validFromDate' | 'ca'>;
 
-/** Returns a warning if a certificate is not valid yet, has expired, or expires within 30 days. Otherwise undefined. */
+/** Returns a warning if a certificate is not valid yet, has expired, or expires within 90 days. Otherwise undefined. */
 export function describeExpiry(certificate: Dated, now: WallTime): string | undefined {
   const from = certificate.validFromDate.getTime();
   const to = certificate.validToDate.getTime();
@@ -17,7 +17,7 @@ export function describeExpiry(certificate: Dated, now: WallTime): string | unde
   const what = certificate.ca
     ? `the CA certificate (${subject})`
     : `this host's certificate (${subject})`;
-  const fix = certificate.ca ? 'koi-setup pki renew --ca' : 'koi-setup pki renew';
+  const fix = 'koi-setup renew-certificates';
   if (now < from) {
     return (
       `${what} is not valid before ${describeMoment(from)}, ` +

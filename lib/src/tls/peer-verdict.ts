@@ -63,10 +63,10 @@ function describeCode(code: string, certificate: X509Certificate): string {
   const { validToDate, validFromDate } = certificate;
   // TLS has the same code for an expired CA.
   if (code === 'CERT_HAS_EXPIRED' && validToDate.getTime() > Date.now()) {
-    return `the CA that signed its certificate, ${issuer}, has expired: create a new CA (koi-setup pki renew --ca)`;
+    return `the CA that signed its certificate, ${issuer}, has expired: renew it (koi-setup renew-certificates)`;
   }
   if (code === 'CERT_HAS_EXPIRED') {
-    const remedy = 'renew it (koi-setup pki renew), or correct the clock if it is wrong';
+    const remedy = 'renew it (koi-setup renew-certificates), or correct the clock if it is wrong';
     return `its certificate expired on ${describeMoment(validToDate)}: ${remedy}`;
   }
   if (code === 'CERT_NOT_YET_VALID') {

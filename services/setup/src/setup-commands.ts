@@ -195,6 +195,32 @@ restarts koi-runner.`)
     .examples('watchdog --dry-run', 'watchdog', 'watchdog --device softdog', 'watchdog --off')
     .runs(() => import('./commands/set-watchdog.ts'));
   program
+    .command('notify')
+    .description('choose where notifications go, on all hosts, and send a test message')
+    .argument(
+      '[receiver]',
+      "a webhook's URL, the full path of a program, none, or - to read it from the standard input (default: ask)",
+    )
+    .addOptions(STEPS)
+    .details(`
+koi keeps a webhook's URL in /etc/koi/webhook, which only root and koi can
+read. If you let koi ask for the URL, it does not appear in your shell's history
+either. With none, koi stops warning that nobody is notified.`)
+    .examples('notify', 'notify /etc/koi/notify', 'notify none')
+    .runs(() => import('./commands/set-notify.ts'));
+  program
+    .command('renew-certificates')
+    .description(
+      'give all hosts certificates that last a hundred years, and keep the CA on several hosts',
+    )
+    .addOptions(STEPS)
+    .details(`
+No daemon or service is restarted, and the certificates of administrators and
+readers stay valid. It also works if the certificates have already expired.
+While you replace the CA, run it after each step, to update all hosts.`)
+    .examples('renew-certificates --dry-run', 'renew-certificates')
+    .runs(() => import('./commands/renew-certificates.ts'));
+  program
     .command('reboot')
     .description('reboot the hosts one at a time, with only one switchover')
     .argument('[host...]', 'reboot only these hosts (default: all)')
@@ -272,6 +298,7 @@ function addHiddenCommands(program: KoiCommand): void {
   const passwords = () => import('./own-host/password-copy.ts');
   hidden('write-electors <elector...>').runs(async () => ({ run: (await config()).writeElectors }));
   hidden('write-without <service...>').runs(async () => ({ run: (await config()).writeWithout }));
+  hidden('write-notify <kind>').runs(async () => ({ run: (await config()).writeNotify }));
   hidden('write-listen <address>').runs(async () => ({ run: (await config()).writeListen }));
   hidden('write-times <preset> [setting...]')
     .option('--check')
@@ -317,10 +344,14 @@ function addInit(program: KoiCommand): void {
     .option('--witness <host...>', 'additional hosts that vote but run no services')
     .option('--package <file>', 'install koi from this .deb, .rpm or .tar.gz file first')
     .option('--cluster <name>', 'the name of the cluster (default: koi)')
+    .option(
+      '--notify <receiver>',
+      "where notifications go: a webhook's URL, the full path of a program, or none (default: ask)",
+    )
     .addOptions([
       new Option(
         '--times <preset>',
-        "the preset for the cluster's timeouts; choose virtual for hosts that may pause, such as virtual machines",
+        "the preset for the cluster's timeouts (default: virtual if a host is a virtual machine, otherwise default)",
       ).choices(PRESET_NAMES),
       USER,
       DRY_RUN,

@@ -27,7 +27,7 @@ const IN_STEP = `select count(*) from pg_stat_replication
 export const koiPostgres = koiWith('koi', {});
 /** With `timing: fast`. */
 export const koiPostgresFast = koiWith('koi-fast', { times: { preset: 'fast' } });
-/** With `timing: virtual`, which `koi-setup init` offers on a virtual machine. */
+/** With `timing: virtual`, which `koi-setup init` chooses on a virtual machine. */
 export const koiPostgresVirtual = koiWith('koi-virtual', { times: { preset: 'virtual' } });
 /** With `timing: patient`. */
 export const koiPostgresPatient = koiWith('koi-patient', { times: { preset: 'patient' } });

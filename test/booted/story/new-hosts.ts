@@ -32,7 +32,8 @@ here('init prints its lines, then does them, and does nothing twice', async (t) 
   await cluster.typeEverywhere(() => 'systemctl stop koi-runner koi-elector');
   await cluster.addServices();
   await cluster.typeEverywhere(
-    () => `echo 'timing: { ${LONG_LEASES}, initialPromotion: 1s }' >>/etc/koi/koi.yaml &&
+    () => `sed -i '/^timing: virtual$/d' /etc/koi/koi.yaml &&
+      echo 'timing: { ${LONG_LEASES}, initialPromotion: 1s }' >>/etc/koi/koi.yaml &&
       systemctl start koi-elector koi-runner`,
   );
   await cluster.untilSettled();

@@ -39,13 +39,17 @@ here('a host is added, also after an interruption, and the master stays', async 
   assertWithin('the longest wait of the client', database.writer.gapSince(since), SWITCHOVER_MAX);
 });
 
-here('the master is removed, and leaves the CA to another host', async (t) => {
-  t.regex(await type('d', 'koi-setup remove-host a'), /moves the CA from a to d/);
+here('the master is removed, and keeps neither its keys nor its slots', async (t) => {
+  t.regex(await type('d', 'koi-setup remove-host a'), /a has been removed/);
   t.like(await cluster.membership(), { maintenance: false, electors: 'bcd', runners: 'bcd' });
   t.is(
     await type('a', 'ls /etc/koi/tls; ls -d /etc/koi/pki 2>/dev/null; pgrep -c koi-; true'),
     '0\n',
   );
+  for (const host of LATER) {
+    await type(host, 'test -s /etc/koi/pki/ca.pem');
+    t.notRegex(await database.sql(host, 'select slot_name from pg_replication_slots'), /_a$/m);
+  }
   await database.assertNoLoss(t, LATER);
   await cluster.shutDown('a');
 });

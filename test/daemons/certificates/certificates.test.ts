@@ -94,12 +94,12 @@ test.serial(
   },
 );
 
-test.serial('the log and get-cluster show certificates that expire within 30 days', async (t) => {
+test.serial('the log and get-cluster show certificates that expire within 90 days', async (t) => {
   await change(() => issueAll(authority, 6 * DAY));
   const seen = await cluster.until('it warns', ({ warnings }) => warnings.length >= HOSTS.length);
   const page = renderPage(clusterPage(seen, seen.leader, false), false);
   for (const host of HOSTS) {
-    const warning = `warning: the certificate of ${host} expires in 5 days, on 20.*pki renew ${host}`;
+    const warning = `warning: the certificate of ${host} expires in 5 days, on 20.*renew-certificates`;
     t.regex(page, new RegExp(warning));
     for (const daemon of DAEMONS) {
       const lines = cluster.host(host).lines(daemon).join('\n');

@@ -45,6 +45,8 @@ export interface HostFile {
   readonly http: string | undefined;
   /** The URL for notifications. */
   readonly webhook?: string | undefined;
+  /** Whether an earlier release may read the file. It would take `notify: off` for a program. */
+  readonly mayRunRelease?: boolean;
   /** Top-level keys that are left out. */
   readonly unknownKeys?: readonly string[] | undefined;
   /** The host's certificate. Absent: no TLS, for any address. */
@@ -55,6 +57,7 @@ export interface HostFile {
 export function clusterFile(file: HostFile): string {
   const { directory, electors, name, times } = file;
   const own = electors.find((elector) => elector.name === name);
+  const silence = file.mayRunRelease ? undefined : 'off';
   const content = {
     cluster: file.cluster,
     name,
@@ -91,7 +94,7 @@ export function clusterFile(file: HostFile): string {
       failedTimeout: '10s',
     },
     recovery: { delay: '1s', promotionHold: '1s' },
-    ...(file.webhook === undefined ? {} : { notify: { webhook: file.webhook } }),
+    notify: file.webhook === undefined ? silence : { webhook: file.webhook },
     http: file.http === undefined ? 'off' : { listen: file.http },
   };
   const known = Object.entries(content).filter(([key]) => !file.unknownKeys?.includes(key));

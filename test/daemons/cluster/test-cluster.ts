@@ -333,6 +333,7 @@ export class TestCluster {
           times: { ...defaultTimes, ...options.times },
           http: this.#http.get(name),
           webhook: options.webhook,
+          mayRunRelease: (options.programsOf ?? options.programs) !== undefined,
           unknownKeys: options.unknownKeys,
           tls: this.pki?.tlsOf(name),
         }),

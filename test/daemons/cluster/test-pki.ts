@@ -33,7 +33,7 @@ export interface TestNode {
   readonly flaw?: Flaw;
   /** The name of the files without extension. So a node can have several certificates. */
   readonly file?: string;
-  /** How long the certificate is valid from now on. Absent: 60 days. Not used with a fault in the dates. */
+  /** How long the certificate is valid from now on. Absent: 200 days. Not used with a fault in the dates. */
   readonly lifetime?: Duration;
 }
 
@@ -102,7 +102,7 @@ export async function makeTestPki(
   return { ca, authority, tlsOf, issue, makeAuthority, trust };
 }
 
-function validityOf({ flaw, lifetime = 60 * DAY }: TestNode): Validity {
+function validityOf({ flaw, lifetime = 200 * DAY }: TestNode): Validity {
   const now = Date.now();
   if (flaw === 'expired') return { from: now - 2 * DAY, until: now - HOUR };
   if (flaw === 'not-yet-valid') return { from: now + HOUR, until: now + DAY };

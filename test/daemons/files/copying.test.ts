@@ -158,19 +158,28 @@ here('the master answers only runners of its group, and only in its epoch', asyn
   t.regex(answerTo(TESTER, epoch), /needs the role runner/);
 });
 
-here('each database, repository and maildir is warned of', async (t) => {
-  files.type('a', 'echo picture >Thumbs.db; echo SQLite format 3 | tee app.db state; : >state-wal');
-  files.type('a', 'git init -q --bare bare; git init -q work; mkdir -p box/{,.Sent/}{cur,new,tmp}');
-  const view = await files.untilCheck(
-    'a',
-    'plain-files',
-    /copies of ("[^"]+",? ){5}can be inconsistent/,
-  );
-  const { text = '' } =
-    serviceOn('a', view)?.checks.find(({ name }) => name === 'plain-files') ?? {};
-  const names = [...text.matchAll(/loads\/([^"]+)"/g)].map(([, name]) => name);
-  t.deepEqual(names.sort(), ['app.db', 'bare', 'box', 'state', 'work/.git']);
-});
+here(
+  'each database, repository and maildir fails a check, unless its loss is accepted',
+  async (t) => {
+    files.type(
+      'a',
+      'echo picture >Thumbs.db; echo SQLite format 3 | tee app.db state; : >state-wal',
+    );
+    files.type(
+      'a',
+      'git init -q --bare bare; git init -q work; mkdir -p box/{,.Sent/}{cur,new,tmp}',
+    );
+    const view = await files.untilCheck('a', 'plain-files', /can corrupt ("[^"]+", ){5}because/);
+    const { text = '' } =
+      serviceOn('a', view)?.checks.find(({ name }) => name === 'plain-files') ?? {};
+    const names = [...text.matchAll(/loads\/([^"]+)"/g)].map(([, name]) => name);
+    t.deepEqual(names.sort(), ['app.db', 'bare', 'box', 'state', 'work/.git']);
+    t.regex(view.blocked.join(), /can corrupt/);
+    files.configure(`directory: ${DIRECTORY}\nmay-lose: [sqlite, git, maildir]`);
+    await files.untilReady('a');
+    files.type('a', 'rm -r app.db state state-wal bare work box');
+  },
+);
 
 here("a further directory is adopted, unless it has a database's files", async (t) => {
   const { epoch } = await files.untilReady('a');

@@ -49,7 +49,7 @@ here('an idle host notices that its rsync has gone, and fails no host', async (t
   const { epoch } = await files.untilReady('a');
   const rsync = files.type('b', 'command -v rsync').trim();
   files.type('b', `mount --bind /dev/null ${rsync}`);
-  await files.untilCheck('b', 'can-copy', /rsync .* is not installed/);
+  await files.untilCheck('b', 'can-copy', /rsync is not installed/);
   files.type('b', `umount ${rsync}`);
   await files.untilCheck('b', 'can-copy', /^$/);
   t.is((await files.untilReady('a')).epoch, epoch);

@@ -3,10 +3,14 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { literal } from '../../../services/agent/src/mysql/server/session.ts';
 import type { Host } from '../../programs/agents/replicated-trial.ts';
+import { checkListening } from '../common/listening.ts';
 import { PASSWORD } from './mysql-files.ts';
 import type { MysqlTrial } from './mysql-trial.ts';
 import type { ServerKind } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
+
+const accountOf = (trial: MysqlTrial, host: Host) =>
+  `'koi-${host}'@'${trial.network.addressOf(host)}'`;
 
 /** Changes a standby's account on the primary alone, and makes the standby log in again. */
 function changeAccount(trial: MysqlTrial, primary: Host, standby: Host, statement: string): void {
@@ -18,10 +22,31 @@ function changeAccount(trial: MysqlTrial, primary: Host, standby: Host, statemen
 export function testAccounts(kind: ServerKind): void {
   const test = skipIfMissing(anyTest.serial, kind.missing);
 
+  test("koi's accounts exist only for the addresses of the hosts", async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, kind);
+    const hostsOf = (user: string) =>
+      trial.sql(a, `select host from mysql.user where user = '${user}' order by host`).split('\n');
+    const addresses = [a, b, c].map((host) => trial.network.addressOf(host)).toSorted();
+    trial.sql(a, `set sql_log_bin = 0; create user koi@'%' identified by ${literal(PASSWORD)}`);
+    await trial.until("0.3.0's account is gone", () => !hostsOf('koi').includes('%'));
+    t.deepEqual(hostsOf('koi'), [...addresses, 'localhost']);
+    t.deepEqual(hostsOf(`koi-${b}`), [trial.network.addressOf(b)]);
+  });
+
+  test('a server that is configured for 127.0.0.1 listens only where koi needs it', async (t) => {
+    const { trial, b } = await settledTrial(t, kind);
+    await checkListening(t, trial, b, 3306);
+  });
+
   test("koi restores a standby's account after a new password, a lock and a revoked right", async (t) => {
     const { trial, a, b, c } = await settledTrial(t, kind);
-    changeAccount(trial, a, b, `alter user 'koi-${b}' identified by 'another' account lock`);
-    changeAccount(trial, a, c, `revoke replication slave on *.* from 'koi-${c}'`);
+    changeAccount(
+      trial,
+      a,
+      b,
+      `alter user ${accountOf(trial, b)} identified by 'another' account lock`,
+    );
+    changeAccount(trial, a, c, `revoke replication slave on *.* from ${accountOf(trial, c)}`);
     await trial.untilSettled();
     trial.write(a, 'confirmed');
     t.is(trial.rows(a), 'confirmed');
@@ -45,8 +70,8 @@ export function testAccounts(kind: ServerKind): void {
     await trial.untilAnswer(a, sessions, '1');
     trial.sql(
       a,
-      `set sql_log_bin = 0; alter user 'koi-${b}' identified by 'older';
-      rename user 'koi-${b}' to 'koi-former'`,
+      `set sql_log_bin = 0; alter user ${accountOf(trial, b)} identified by 'older';
+      rename user ${accountOf(trial, b)} to 'koi-former'`,
     );
     // As c33d94e made it.
     if (kind.agent === 'mariadb')
@@ -67,11 +92,15 @@ export function testAccounts(kind: ServerKind): void {
     trial.sql(b, `drop user ${owned}, 'koi-local'@localhost`);
   });
 
+  // These need an account that the server prefers to one for a single address, which MySQL does not have.
+  if (kind.agent !== 'mariadb') return;
+
   // That may happen at a standby's first start, since MySQL creates an account before it grants the rights.
   test('a primary whose login to a standby has no rights says so, and logs in again', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
     const address = trial.network.addressOf(a);
-    trial.sql(a, `create user koi@'${address}' identified by ${literal(PASSWORD)}`);
+    const rival = `koi@'${address}/255.255.255.255'`;
+    trial.sql(a, `create user ${rival} identified by ${literal(PASSWORD)}`);
     await trial.untilHas(b, a);
     const ofPrimary = `user = 'koi' and host like '${address}:%'`;
     const id = trial.sql(
@@ -83,14 +112,14 @@ export function testAccounts(kind: ServerKind): void {
       await trial.untilCheck(a, 'sees-standbys', 'warning', [a, b]),
       new RegExp(`^the primary cannot query ${b} .Access denied; you need`),
     );
-    trial.sql(a, `drop user koi@'${address}'`);
+    trial.sql(a, `drop user ${rival}`);
     await trial.untilSettled();
     await trial.untilCheck(a, 'sees-standbys', 'passed');
   });
 
   test('a standby that cannot confirm leaves the hosts in sync, and says why', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
-    const rival = `'koi-${b}'@'${trial.network.addressOf(b)}'`;
+    const rival = `'koi-${b}'@'${trial.network.addressOf(b)}/255.255.255.255'`;
     changeAccount(trial, a, b, `create user ${rival} identified by 'another'`);
     await trial.until('it has left', () => trial.leader.set?.members.includes(b) === false);
     t.regex(

@@ -174,7 +174,7 @@ export function testActs(kind: ServerKind): void {
       ),
       'runs',
     );
-    t.regex(await trial.untilCheck(standby, 'has-safe-tables', 'warning'), /shop\.visit/);
+    t.regex(await trial.untilCheck(standby, 'has-safe-tables', 'failed'), /shop\.visit/);
     trial.sql(standby, 'drop event shop.runs; delete from shop.deed');
     switchOver(t, standby, primary);
     await trial.untilSettled();
@@ -290,7 +290,7 @@ export function testActs(kind: ServerKind): void {
     );
     const accounts = "select count(*) from mysql.user where user = 'koi'";
     await trial.until('they are back', () =>
-      HOSTS.every((host) => trial.sql(host, accounts) === '2'),
+      HOSTS.every((host) => trial.sql(host, accounts) === `${HOSTS.length + 1}`),
     );
     writeFileSync(join(trial.files.folder, 'password'), 'another\n');
     await trial.untilSettled();

@@ -83,7 +83,7 @@ function firstFormOfFindings(
     settings: {
       ...(hasLogOfKoi && { 'log-bin': 'koi-bin' }),
       port: '3306',
-      'bind-address': '*',
+      'bind-address': `127.0.0.1,${trial.network.addressOf(host)}`,
       'server-id': trial.sql(host, 'select @@server_id'),
     },
   };
@@ -109,7 +109,8 @@ export function testHandBack(kind: ServerKind): void {
     trial.write('a', 'after');
     await trial.untilAnswer('b', 'select * from shop.deed', 'after');
     t.throws(() => trial.write('b', 'astray'), { message: /read-only/ });
-    for (const host of PAIR) t.is(trial.sql(host, ACCOUNTS), 'koi\t%');
+    const left = PAIR.map((host) => `koi\t${trial.network.addressOf(host)}`).join('\n');
+    for (const host of PAIR) t.is(trial.sql(host, ACCOUNTS), left);
     t.true(existsSync(join(folder, 'conf.d/zz-after-koi.cnf')));
     trial.sql('b', `stop ${kind.replica} sql_thread`);
     t.regex(b.take('follows').missing ?? '', /is not replicating from a/);

@@ -32,8 +32,7 @@ export function testInventory(kind: ServerKind): void {
       port,
       isRunning: false,
       data: 'empty',
-      bind: ['127.0.0.2'],
-      bindPlace: `${configuration}:2`,
+      isLocalOnly: true,
     });
 
     let stop = await start();
@@ -58,6 +57,9 @@ export function testInventory(kind: ServerKind): void {
     sql('create database shop');
     const filled = found();
     t.like(filled, { data: 'own', contents: ['the database shop'], hasOnlyAccounts: undefined });
+    t.deepEqual(filled.risks, []);
+    sql('create table shop.visit (page int) engine = MyISAM');
+    t.like(found().risks, [{ kind: 'non-innodb-tables' }]);
     t.regex(`${filled.losses}`, /will remove the anonymous account ''@'web'/);
     await stop();
     const table = kind.agent === 'mysql' ? 'mysql.ibd' : 'mysql/global_priv.MAI';

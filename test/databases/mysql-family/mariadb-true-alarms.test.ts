@@ -128,7 +128,7 @@ test('confirms: a standby whose account is refused cannot take over', async (t) 
     'a',
     "select max(id) from information_schema.processlist where user = 'koi-b'",
   );
-  const rival = `'koi-b'@'${trial.network.addressOf('b')}' identified by 'another'`;
+  const rival = `'koi-b'@'${trial.network.addressOf('b')}/255.255.255.255' identified by 'another'`;
   trial.sql('a', `set sql_log_bin = 0; create user ${rival}; kill ${id}`);
   await trial.until('b has left', () => trial.leader.set?.members.join() === 'a', ['a', 'b']);
   await trial.untilCheck('b', 'confirms', 'failed', ['a', 'b']);

@@ -61,7 +61,7 @@ test('a hand-back of a00140ec continues, and the standby follows', async (t) => 
       },
       settings: {
         unix_socket_directories: file('sockets'),
-        listen_addresses: '*',
+        listen_addresses: `localhost,${trial.network.addressOf(name)}`,
         wal_keep_size: '1024',
       },
     });

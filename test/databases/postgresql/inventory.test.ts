@@ -36,7 +36,7 @@ test('a cluster shows its roles and databases, running or stopped', async (t) =>
   const found = () => host.server(settings);
   const start = () =>
     host.start(
-      [`${BIN}/postgres`, '-D', configuration, '-F', '-h', '', '-p', '5441'],
+      [`${BIN}/postgres`, '-D', configuration, '-F', '-h', '', '-p', '5441', '-cwal_level=logical'],
       /ready to accept/,
     );
   const sql = (text: string) =>
@@ -75,6 +75,14 @@ test('a cluster shows its roles and databases, running or stopped', async (t) =>
   const databases = [{ name: 'shop', owner: 'bü' }];
   t.like(found(), { databases, contents: ['the database shop'], hasOnlyAccounts: undefined });
   t.deepEqual(found().koiNames, []);
+  const risks = () => found().risks?.map(({ kind }) => kind);
+  sql("select pg_create_physical_replication_slot('backup')");
+  if (Number(version) >= 17)
+    sql("select pg_create_logical_replication_slot('follows', 'pgoutput', failover => true)");
+  t.deepEqual(risks(), []);
+  sql("select pg_create_logical_replication_slot('feed', 'pgoutput')");
+  sql('create unlogged table cache ()');
+  t.deepEqual(risks(), ['unlogged-tables', 'logical-slots']);
   sql('create role koi');
   t.deepEqual(found().koiNames, ['koi']);
   const handedBack =

@@ -66,6 +66,11 @@ test('has-failover-slots: the next primary lacks the logical slot', async (t) =>
   }
   await trial.settle();
   trial.sql('a', "select pg_create_logical_replication_slot('feed', 'test_decoding')");
+  t.regex(await trial.untilCheck('a', 'keeps-logical-slots', 'warning'), /logical slot feed /);
+  t.like(
+    trial.health('a').checks.find(({ name }) => name === 'keeps-logical-slots'),
+    { prevents: 'step-down' },
+  );
   // A standby cannot use its copy of a slot that was behind it from the start, until the client reads on.
   trial.write('a', 'unread');
   await trial.untilHas('b', 'a');

@@ -24,6 +24,16 @@ test('the next primary knows without other hosts that it has everything', async 
   await trial.untilInStep(a, b, c);
 });
 
+test('a switchover is declined for an unlogged table that no status has seen yet', async (t) => {
+  const { trial, a } = await settledTrial(t);
+  trial.sql(a, 'create unlogged table staging ()');
+  const { code, said } = trial.run(a, 'before-demote', PLANNED);
+  trial.sql(a, 'drop table staging');
+  t.not(code, 0);
+  t.regex(said, /empties its unlogged tables/);
+  t.is(trial.run(a, 'before-demote', PLANNED).code, 0);
+});
+
 test('a standby follows the next primary before its promotion, and through it', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   trial.write(a, '1');

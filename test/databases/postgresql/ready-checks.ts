@@ -2,6 +2,7 @@
 // right.
 import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { HOSTS } from '../../programs/agents/replicated-trial.ts';
+import { checkListening } from '../common/listening.ts';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
 
@@ -195,7 +196,12 @@ test('a subscription that does not wait and an unlogged table get a warning', as
   const text = await trial.untilCheck(a, 'all-commits-wait', 'failed');
   t.regex(text, /^the subscription feed in the database postgres acknowledges rows /);
   t.notRegex(text, /hunter2/);
-  t.regex(await trial.untilCheck(a, 'has-safe-tables', 'warning'), /^the database postgres has /);
+  t.regex(
+    await trial.untilCheck(a, 'has-safe-tables', 'warning'),
+    /empties these unlogged tables or sequences: postgres\.public\.cache\. /,
+  );
+  const check = () => trial.health(a).checks.find(({ name }) => name === 'has-safe-tables');
+  t.is(check()?.prevents, 'step-down');
   trial.sql(
     a,
     'alter subscription feed set (synchronous_commit = on); alter table cache set logged',
@@ -204,6 +210,11 @@ test('a subscription that does not wait and an unlogged table get a warning', as
     await trial.untilCheck(a, name, 'passed');
   trial.sql(a, 'alter subscription feed disable; alter subscription feed set (slot_name = none)');
   trial.sql(a, 'drop subscription feed; drop table cache');
+});
+
+test('a server without listen_addresses listens only where koi needs it', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  await checkListening(t, trial, b, 5432);
 });
 
 test('a query that blocks the replay of a standby does not keep it from sealing and following', async (t) => {

@@ -99,11 +99,3 @@ test('a missing directory is named with the command that creates it', (t) => {
   host.run(['sh', '-c', host.inventory(settings).obstacle?.replace(/.*: run /, '') ?? 'false']);
   t.like(found(), { bind: ['127.0.0.1', '192.0.2.1'], bindPlace: `${settings.configuration}:5` });
 });
-
-test('root opens a server whose file is in a directory of root', (t) => {
-  const { host, settings, found } = redisWith(t, 'bind 127.0.0.1');
-  host.run(['chown', '-R', 'root:', host.files.pathOf('')]);
-  host.step({ kind: 'open-redis', settings });
-  t.like(found(), { isLocalOnly: false, bind: ['*', '::*'] });
-  t.is(host.run(['stat', '-c', '%U:%G %a', settings.configuration]), 'root:root 644\n');
-});

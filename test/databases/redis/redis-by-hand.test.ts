@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { checkListening } from '../common/listening.ts';
 import { network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
@@ -172,4 +173,27 @@ test('an included file that can no longer be read does not keep a host from taki
   writeFileSync(included, '', { mode: 0o600 });
   trial.files.configure('a', `include ${included}`);
   t.is(trial.run('a', 'status').code, 91);
+});
+
+test('a server that is configured for loopback listens only where koi needs it', async (t) => {
+  const trial = new RedisTrial(t);
+  for (const host of ['a', 'b']) trial.files.configure(host, 'bind 127.0.0.1 -::1');
+  await trial.beginBoth();
+  await checkListening(t, trial, 'b', 6379);
+});
+
+test('a master that is cut off stops confirming writes, but not one whose replica has ended', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  const write = () => ask(network, 'a', 'set', 'deed', '1');
+  await trial.until('a needs its replica', () =>
+    /\b1$/.test(ask(network, 'a', 'config', 'get', 'min-replicas-to-write')),
+  );
+  network.unplug('a');
+  await trial.untilSeen('a refuses writes', () => write().includes('NOREPLICAS'));
+  network.plug('a');
+  await trial.untilSettled();
+  trial.kill('b');
+  await trial.until('a goes on alone', () => write() === 'OK', ['a']);
+  t.regex(ask(network, 'a', 'config', 'get', 'min-replicas-to-write'), /\b0$/);
 });

@@ -59,7 +59,7 @@ test('koi reads the configuration and the password as Redis and people do', asyn
   writeFileSync(join(folder, 'a', 'local .conf'), lines, 'latin1');
   trial.begin();
   t.is(infoOf(network, 'a', 'aof_enabled'), '1');
-  t.is(ask(network, 'a', 'config', 'get', 'bind'), 'bind\n-::1 127.0.0.1');
+  t.regex(ask(network, 'a', 'config', 'get', 'bind'), /^bind\n(-[\d.]+ )+-::1 127\.0\.0\.1$/);
   await trial.untilCheck('a', 'finds-its-files', 'passed');
   trial.files.configure('a', 'dir ..');
   t.true((await trial.untilCheck('a', 'finds-its-files', 'warning')).includes(`from ${folder}. `));

@@ -95,7 +95,7 @@ test('data that koi does not know are replaced only if an administrator accepts 
   t.is(ask(network, 'b', 'get', 'deed'), '');
 });
 
-test('a host that is behind waits for the others, until its settings accept the loss', (t) => {
+test('a host that is behind waits for the others, even with a forgotten accept-loss in its settings', (t) => {
   const trial = new RedisTrial(t);
   trial.begin();
   trial.run('a', 'status');
@@ -103,5 +103,5 @@ test('a host that is behind waits for the others, until its settings accept the 
   trial.cut('a');
   trial.leader.lose('a');
   t.regex(trial.promote('b').said, /^trial is waiting for a: /);
-  t.is(trial.promote('b', { KOI_SET_ACCEPT_LOSS: '1' }).code, 0);
+  t.is(trial.promote('b', { KOI_SET_ACCEPT_LOSS: '1' }).code, 94);
 });

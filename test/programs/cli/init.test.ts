@@ -192,12 +192,15 @@ test("a host without apt's package lists gets them", (t) => {
   t.is(status, 0, stderr);
 });
 
-test('a virtual machine gets advice on the times, unless its koi.yaml has some', (t) => {
+test('a virtual machine gets longer times, unless its koi.yaml has some', (t) => {
   const { init, place } = workstation(t);
   const head = 'cluster: x\nelectors: [{ name: a, address: "10.0.0.1:1" }]\n';
   place.write('bin', { 'systemd-detect-virt': RECORDER });
   place.write('a', { 'koi.yaml': `${head}# timing: fast\n` });
-  t.regex(init('a', '--dry-run').stdout, /note: a is a virtual machine/);
+  t.regex(
+    init('a', '--dry-run').stdout,
+    /write-times virtual.*a is a virtual machine, so koi uses/s,
+  );
   place.write('a', { 'koi.yaml': `${head}timing: fast\n` });
   t.notRegex(init('a', '--dry-run').stdout, /virtual/);
 });

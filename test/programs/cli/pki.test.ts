@@ -179,8 +179,8 @@ test('renew: keeps the key unless --new-key is given, and changes no key file', 
 test('a CA without its key, and an expired CA', async (t) => {
   const home = await madeHome(t);
   const [key = ''] = readdirSync(home.directory).filter((name) => name.endsWith('.key'));
-  const late = { wall: Date.now() + 11 * 365 * 86_400_000 };
-  t.regex((await home.pki('renew', late)).err, /the CA expired on .*\n.*renew --ca/);
+  const late = { wall: Date.now() + 101 * 365 * 86_400_000 };
+  t.regex((await home.pki('issue d', late)).err, /the CA expired on .*\n.*pki renew`/);
   rmSync(join(home.directory, key));
   for (const command of ['renew', 'issue d']) {
     const { exit, err } = await home.pki(command);
@@ -192,23 +192,36 @@ test('a CA without its key, and an expired CA', async (t) => {
   t.regex(out, /its key is missing: /);
 });
 
-test('show: marks certificates that expire within 30 days or have expired', async (t) => {
+test('renew extends an old CA, so that old and new certificates trust each other', async (t) => {
+  const home = await madeHome(t);
+  const read = (path: string) => new X509Certificate(home.read(`pki/${path}`));
+  const [oldCa, oldHost] = [read('ca.pem'), read('nodes/b/host.pem')];
+  t.notRegex((await home.pki('renew')).out, /renewed the CA/);
+  const late = { wall: Date.now() + 101 * 365 * 86_400_000 };
+  t.regex((await home.pki('renew', late)).out, /renewed the CA with its present key/);
+  const [ca, host] = [read('ca.pem'), read('nodes/b/host.pem')];
+  t.true(host.validToDate.getTime() > late.wall + 99 * 365 * 86_400_000);
+  t.true(oldHost.checkIssued(ca) && oldHost.verify(ca.publicKey));
+  t.true(host.checkIssued(oldCa) && host.verify(oldCa.publicKey));
+});
+
+test('show: marks certificates that expire within 90 days or have expired', async (t) => {
   const home = await madeHome(t);
   const day = 86_400_000;
   const at = async (days: number) =>
     (await home.pki('show', { wall: Date.now() + days * day, colour: true })).out;
-  t.notRegex(await at(699), /renew it/);
-  const soon = await at(701);
+  t.notRegex(await at(36_434), /renew it/);
+  const soon = await at(36_436);
   t.true(soon.includes('\u001b[33mvalid until '));
-  t.regex(soon, /valid until \d{4}-\d\d-\d\d \(2[89] days: renew it\)/);
-  const over = await at(731);
+  t.regex(soon, /valid until \d{4}-\d\d-\d\d \(8[89] days: renew it\)/);
+  const over = await at(36_526);
   t.true(over.includes('\u001b[31mexpired on '));
   t.regex(over, /expired on \d{4}-\d\d-\d\d: renew it/);
   const json = JSON.parse((await home.pki('show -o json', { wall: Date.now() - 60_000 })).out);
   t.like(json, {
     cluster: 'shop',
-    authorities: [{ subject: 'CN=koi CA of shop', daysLeft: 3_652 }],
+    authorities: [{ subject: 'CN=koi CA of shop', daysLeft: 36_525 }],
   });
-  t.is(json.certificates[1].daysLeft, 730);
+  t.is(json.certificates[1].daysLeft, 36_525);
   t.is(json.certificates[1].authority, json.authorities[0].fingerprint);
 });

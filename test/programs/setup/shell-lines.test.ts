@@ -48,7 +48,7 @@ function hosts(t: ExecutionContext, onA: Files, onB: Files) {
 test('a CA that ends between two files is not put in place', (t) => {
   const authority = { 'pki/ca.pem': 'ca', 'pki/ca.key': 'key' };
   const { succeeds, onB } = hosts(t, authority, { 'koi.yaml': '' });
-  const move: Action = { kind: 'move-authority', host, from };
+  const move: Action = { kind: 'copy-authority', host, from };
   // The headers of the directory and of one file, and that file.
   t.false(succeeds(move, `${3 * 512}`));
   t.regex(Object.keys(onB()).toSorted().join(), /^koi\.yaml,pki\.koi-copy\/ca\.\w+$/);

@@ -56,6 +56,8 @@ export function invocationOf(
     needed: inSync?.needed && neededOf(inSync.needed.data, inSync.needed.host),
     value: environment.value ?? '',
     isKept: environment.kept === true,
+    electors: [],
+    clientAddresses: [],
     acceptedLoss: settings.acceptedLoss,
   };
 }

@@ -10,6 +10,7 @@ const maintenanceChanges = editorOf(`${CORE}/mastership/maintenance-changes.ts`)
 const selection = editorOf(`${CORE}/mastership/master-selection.ts`);
 const vacantRole = editorOf(`${CORE}/choice/vacant-role.ts`);
 const rebootedMaster = editorOf(`${CORE}/choice/rebooted-master.ts`);
+const lastMaster = editorOf(`${CORE}/choice/last-master.ts`);
 const publicRole = editorOf(`${CORE}/choice/public-role.ts`);
 const orders = editorOf(`${CORE}/mastership/assignments.ts`);
 const sentReports = editorOf('services/runner/src/core/lease/sent-reports.ts');
@@ -341,6 +342,13 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [maintenanceChanges('isHolder = mayHold(entry, draft) && ', 'isHolder = ')],
     story: 'a-second-runner-after-maintenance',
     promise: 'at most one promoted runner',
+  },
+  {
+    name: 'the last master is not awaited after an outage of all hosts',
+    rule: 'M18',
+    edits: [lastMaster('name === undefined || isBack', 'true || isBack')],
+    story: 'the-last-master-is-awaited',
+    promise: { mustHold: 'r-b is never promoted' },
   },
   {
     name: 'a clone counts as a reboot of the master',

@@ -35,6 +35,8 @@ export class SimRedisObserver {
     return {
       ...call,
       settings: host.settings,
+      pending: [],
+      warnings: [],
       server,
       loaded: run.loaded && {
         age: network.now - run.loaded.at,

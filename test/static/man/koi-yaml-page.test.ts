@@ -167,6 +167,7 @@ test('every key has the documented default', (t) => {
       'fence',
       'watchdog',
       'takeoverLimit',
+      'attempts',
       'people',
       'webhook',
       'program',

@@ -5,7 +5,6 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { rawOf } from '@koi/lib/base/raw-path';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
-import { compareServiceData } from '@koi/lib/protocol/service-data';
 import {
   filesStateOf,
   LAST_WRITES,
@@ -21,7 +20,7 @@ import { namesIn } from '../io/owned-files.ts';
 import { now, unlessAborted, waitAtMost } from '../io/waiting.ts';
 import type { ForeignChanges } from './core/foreign-changes.ts';
 import { markAfterLoss, promotedMark } from './core/mark.ts';
-import { ASIDE_MAX, describePlan } from './core/reports.ts';
+import { ASIDE_MAX, describePlan, describeRisk } from './core/reports.ts';
 import type { FilesSnapshot, FilesStep } from './core/snapshot.ts';
 import { sortDisplaced } from './displaced-files.ts';
 import type { HostFiles } from './host-files.ts';
@@ -30,7 +29,7 @@ import { MarkStore } from './mark-store.ts';
 import { MasterFiles } from './master-files.ts';
 import { filesBelow } from './open-directory.ts';
 import { unknownAmong } from './owners.ts';
-import { rsyncVersion } from './rsync.ts';
+import { requireRsync } from './rsync.ts';
 import { clearKept } from './shelves.ts';
 import { StandbyFiles } from './standby-files.ts';
 import { Transport } from './transport.ts';
@@ -42,9 +41,6 @@ const WAITS_FOR: Duration = 1_000;
 
 /** How often rsync, the certificates and the port are tried, unless there is a fault. */
 const CHECKS_HOST_EVERY: Duration = 10_000;
-
-/** The first has all options that koi needs. The second follows no link that a user changes during a copy. */
-const RSYNC = { oldest: '3.2.5', safe: '3.5.0' };
 
 function directoriesIn({ directory, exclude }: FilesSettings): readonly DirectorySettings[] {
   const wrong = exclude.find(objectionToExclude);
@@ -82,7 +78,6 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   #loggedFragile = new Set<string>();
   /** The work that changes files. There is one at a time. */
   #job = { end: new AbortController(), ended: Promise.resolve() };
-  #rsync: string | undefined;
   #fault: string | undefined;
   #checkedAt: Instant = LONG_AGO;
   #filesAside = { last: 0, other: 0 };
@@ -107,9 +102,11 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     this.invocation = invocation;
     this.#call = call;
     const settings = settingsOf(FILES_SETTINGS, call.values);
-    if (deepEqual(settings, this.#settings)) return;
-    await this.#endJob();
+    // Accepting a loss changes nothing about the copy.
+    const isSame = deepEqual({ ...settings, mayLose: [] }, { ...this.#settings, mayLose: [] });
+    if (!isSame) await this.#endJob();
     this.#settings = settings;
+    if (isSame) return;
     this.#checkedAt = LONG_AGO;
     const listening = () => this.#master ?? this.#foreignChanges;
     const listener: WatchListener = {
@@ -140,7 +137,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       directories: this.directories.map(({ facts }) => facts),
       mark: this.marks.mark,
       fault: this.#fault ?? this.marks.failure,
-      outdatedRsync: this.#hasRsync(RSYNC.safe) ? undefined : this.#rsync,
+      mayLose: this.#settings.mayLose,
       service: this.#service,
       stateDirectory: this.stateDirectory,
       filesAside: this.#filesAside,
@@ -189,9 +186,14 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     for (const directory of this.directories) {
       await directory.catchUp();
       if (directory.facts.refusal !== undefined) throw new Error(directory.facts.refusal);
-      for (const line of describePlan(directory.facts, this.invocation)) task.say(line);
+      task.say(describePlan(directory.facts, this.invocation));
     }
-    await this.#checkRsync();
+    const risk = describeRisk(
+      this.directories.map(({ facts }) => facts),
+      this.#settings.mayLose,
+    );
+    if (risk !== undefined) throw new Error(risk);
+    await requireRsync();
   }
 
   #briefly(work: Promise<unknown>, limit = WAITS_FOR): Promise<void> {
@@ -236,10 +238,12 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     const added = this.exclude.filter((pattern) => !excluded.includes(pattern));
     if (added.length > 0) await this.marks.store({ excluded: [...excluded, ...added] });
     await this.#transport.listen(this.#settings.port);
-    await this.#checkRsync();
+    await requireRsync();
     // A standby looks for its missing owners before each pass.
     if (this.#master) {
-      const fragile = new Set(this.directories.flatMap(({ facts }) => facts.fragile));
+      const fragile = new Set(
+        this.directories.flatMap(({ facts }) => facts.fragile.map(({ path }) => path)),
+      );
       for (const one of [...fragile].filter((name) => !this.#loggedFragile.has(name)))
         this.agent.log(`the copy of ${one} can be inconsistent after a power cut`);
       this.#loggedFragile = fragile;
@@ -248,18 +252,6 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       if (unknownOwners.length < before.length) await this.marks.store({ unknownOwners });
     }
     if (this.marks.failure !== undefined) await this.marks.store();
-  }
-
-  #hasRsync(version: string): boolean {
-    return compareServiceData(this.#rsync ?? '', version) >= 0;
-  }
-
-  async #checkRsync(): Promise<void> {
-    this.#rsync = await rsyncVersion();
-    if (!this.#hasRsync(RSYNC.oldest))
-      throw new Error(
-        `rsync ${RSYNC.oldest} or later is not installed on this host: run apt install rsync, or dnf install rsync`,
-      );
   }
 
   #startJob(work: (signal: AbortSignal) => Promise<unknown>): void {

@@ -8,7 +8,7 @@ import { now } from '../io/waiting.ts';
 import { type DirectoryMark, type Lack, lackOf, MANY_FILES } from './core/mark.ts';
 import { copiedIn, patternsFor, type RawPath } from './core/paths.ts';
 import { Removals } from './core/removals.ts';
-import type { Directory } from './core/snapshot.ts';
+import type { Directory, Fragile } from './core/snapshot.ts';
 import type { MarkStore } from './mark-store.ts';
 import {
   filesBelow,
@@ -59,7 +59,7 @@ export class LocalDirectory {
   #mountsReadAt: Instant = LONG_AGO;
   #objection: string | undefined;
   #database: RawPath | undefined;
-  readonly #fragile = new Set<RawPath>();
+  readonly #fragile = new Map<RawPath, Fragile['kind']>();
   #inspection: Promise<void> | undefined;
   /** Whether files may have been added or removed since they were last counted. */
   #hasChanged = true;
@@ -100,7 +100,10 @@ export class LocalDirectory {
       refusal: this.#refusal,
       files: this.#watch?.files,
       exists: this.#identity !== undefined,
-      fragile: [this.#database ?? [], ...this.#fragile].flat().map(shown),
+      fragile: [
+        ...this.#fragile,
+        ...(this.#database ? [[this.#database, 'server-data'] as const] : []),
+      ].map(([path, kind]) => ({ kind, path: shown(path) })),
       unwatched: this.#watch?.failure,
     };
   }
@@ -205,7 +208,7 @@ export class LocalDirectory {
       this.#mountsReadAt = now();
       this.#objection = objectionToPlace(this.raw, this.isCopied, this.#mounts);
     }
-    for (const path of this.#fragile) if (!statusOf(path)) this.#fragile.delete(path);
+    for (const path of this.#fragile.keys()) if (!statusOf(path)) this.#fragile.delete(path);
     this.#renewWatch(isOther || (this.#database !== undefined && !statusOf(this.#database)));
     const { mark } = this;
     if (mark === undefined || this.#lack !== undefined || this.isBeingWritten || !this.#hasChanged)
@@ -231,7 +234,7 @@ export class LocalDirectory {
     this.#watch = new TreeWatch(this.raw, this.isCopied, this.#listener, (path) => {
       if (isDatabaseFile(path)) this.#database ??= path;
       const fragile = fragileAt(path);
-      if (fragile !== undefined) this.#fragile.add(fragile);
+      if (fragile !== undefined) this.#fragile.set(fragile.path, fragile.kind);
     });
   }
 

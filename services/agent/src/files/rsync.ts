@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { bytesOf } from '@koi/lib/base/raw-path';
+import { objectionToRsync } from '@koi/lib/services/files-rules';
 import { textOf } from '../io/owned-files.ts';
 import { runProgram } from '../io/programs.ts';
 import { signalQuietly } from '../io/server-processes.ts';
@@ -25,9 +26,14 @@ const PRESERVING =
     ' ',
   );
 
-/** Returns rsync's version, such as 3.5.0, or undefined if it does not run. */
-export async function rsyncVersion(): Promise<string | undefined> {
-  return /version v?(\d+\.\d+\.\d+)/.exec((await runProgram('rsync', ['--version'])).out)?.[1];
+/** Whether this process has found an rsync that may run. */
+let hasSafeRsync = false;
+
+/** Rejects with the remedy if this host has no rsync, or one that a local user can lead astray. */
+export async function requireRsync(): Promise<void> {
+  const objection = objectionToRsync((await runProgram('rsync', ['--version'])).out);
+  hasSafeRsync = objection === undefined;
+  if (objection !== undefined) throw new Error(objection);
 }
 
 /** R6: the kernel derives the priority of its reads and writes from this one. */
@@ -58,6 +64,7 @@ function kill({ pid, exitCode, signalCode }: ChildProcess): void {
 
 /** Yields the answers of a daemon that reads `directory`. It notes the names of the files' owners in `owners`. */
 export async function* sendFiles(directory: OpenDirectory, owners: string, input: Chunks): Chunks {
+  if (!hasSafeRsync) await requireRsync();
   const configuration = `--config=${process.env['KOI_AGENT']}/rsyncd.conf`;
   const daemon = startRsync(['--server', '--daemon', configuration, '.'], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -86,6 +93,7 @@ export interface Transfer {
 
 /** Copies from the master. When this ends, for whatever reason, none of rsync's processes is left. */
 export async function receiveFiles(transfer: Transfer, signal: AbortSignal): Promise<void> {
+  if (!hasSafeRsync) await requireRsync();
   signal.throwIfAborted();
   const { directory, options, paths, connect, onChanged } = transfer;
   // rsync's check of the names that it gets refuses some with a backslash.

@@ -5,6 +5,7 @@ import { GONE, unless } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { parentOf, type RawPath } from './core/paths.ts';
+import type { Fragile } from './core/snapshot.ts';
 import { openDirectory, shown, statusOf } from './open-directory.ts';
 
 /** Names in the data directories of PostgreSQL, MariaDB, MySQL, Redis and MongoDB. */
@@ -73,27 +74,31 @@ export function databaseAbove(path: RawPath): RawPath | undefined {
  * if they are all from the same moment.
  */
 const SIGNATURES = [
-  ['HEAD', 'objects', 'refs'],
-  ['cur', 'new', 'tmp'],
-];
+  { kind: 'git', names: ['HEAD', 'objects', 'refs'] },
+  { kind: 'maildir', names: ['cur', 'new', 'tmp'] },
+] as const;
 
 /**
  * Returns the SQLite database, Git repository or maildir to which a path belongs, or undefined. It looks at the disk
  * only if the path's name suggests one of these.
  */
-export function fragileAt(path: RawPath): RawPath | undefined {
+export function fragileAt(path: RawPath): Fragile | undefined {
   const [parent, name] = [parentOf(path), basename(path)];
-  const signature = SIGNATURES.find((names) => names.includes(name));
+  const signature = SIGNATURES.find(({ names }) => names.some((one) => one === name));
   const hasSignature = (directory: RawPath) =>
-    signature?.every((one) => statusOf(`${directory}/${one}`));
+    signature?.names.every((one) => statusOf(`${directory}/${one}`));
   // The folders of a maildir are maildirs too.
   if (signature)
-    return hasSignature(parent) && !hasSignature(parentOf(parent)) ? parent : undefined;
+    return hasSignature(parent) && !hasSignature(parentOf(parent))
+      ? { kind: signature.kind, path: parent }
+      : undefined;
   const database = /^(.*)-(?:wal|shm|journal)$|^(.*\.(?:db3?|sqlite3?|s3db|sqlitedb))$/is
     .exec(path)
     ?.slice(1)
     .find(Boolean);
-  return database !== undefined && isSqlite(database) ? database : undefined;
+  return database !== undefined && isSqlite(database)
+    ? { kind: 'sqlite', path: database }
+    : undefined;
 }
 
 function isSqlite(path: RawPath): boolean {

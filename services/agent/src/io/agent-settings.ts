@@ -16,6 +16,7 @@ export type DrbdSettings = Readonly<v.InferOutput<typeof DRBD_SETTINGS>>;
 export const FILES_SETTINGS = v.object({
   directory: v.optional(v.array(v.string()), []),
   exclude: v.optional(v.array(v.string()), []),
+  mayLose: v.optional(v.array(v.picklist(['sqlite', 'git', 'maildir', 'server-data'])), []),
   firstHost: v.optional(v.string(), ''),
   port: v.number(),
 });
@@ -28,8 +29,10 @@ export const MARIADB_SETTINGS = v.object({
   readReplicas: v.optional(v.array(v.string()), []),
   delayedReplicas: v.optional(v.array(v.string()), []),
   delay: v.number(),
+  mayLose: v.optional(v.array(v.picklist(['non-innodb-tables'])), []),
   differs: v.optional(v.array(v.string()), []),
   port: v.number(),
+  peerAddresses: v.optional(v.array(v.string()), []),
   configuration: v.optional(v.string(), ''),
 });
 export type MariadbSettings = Readonly<v.InferOutput<typeof MARIADB_SETTINGS>>;
@@ -41,8 +44,10 @@ export const MYSQL_SETTINGS = v.object({
   readReplicas: v.optional(v.array(v.string()), []),
   delayedReplicas: v.optional(v.array(v.string()), []),
   delay: v.number(),
+  mayLose: v.optional(v.array(v.picklist(['non-innodb-tables'])), []),
   differs: v.optional(v.array(v.string()), []),
   port: v.number(),
+  peerAddresses: v.optional(v.array(v.string()), []),
   configuration: v.optional(v.string(), ''),
   programs: v.optional(v.string(), ''),
 });
@@ -66,6 +71,7 @@ export const POSTGRESQL_SETTINGS = v.object({
   delayedReplicas: v.optional(v.array(v.string()), []),
   delay: v.number(),
   acceptLoss: v.optional(v.number()),
+  mayLose: v.optional(v.array(v.picklist(['unlogged-tables', 'logical-slots'])), []),
   differs: v.optional(v.array(v.string()), []),
   cluster: v.optional(v.string(), ''),
   programs: v.optional(v.string(), ''),

@@ -45,6 +45,8 @@ export function invocationIn(wire: WireInvocation, values: SettingValues): Invoc
     host,
     ...(wire.group !== '' && { group: wire.group }),
     members: wire.members.map(memberIn),
+    electors: wire.electors.map(memberIn),
+    clientAddresses: wire.clientAddresses,
     state: runnerState.fromWire(wire.state, 'state'),
     isPromoted: wire.promoted,
     epoch: Number(wire.epoch),
@@ -86,7 +88,6 @@ export function callSettingsIn(wire: WireInvocation, password: string): CallSett
   return {
     values: Object.fromEntries(values),
     password,
-    electors: wire.electors.map(memberIn),
     master: master && { ...memberIn(master), epoch: Number(wire.masterEpoch || wire.epoch) },
     masterPromoted: wire.masterPromoted,
     successor: wire.successor,

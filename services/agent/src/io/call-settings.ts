@@ -2,7 +2,7 @@
 import type { DataPoint } from '@koi/lib/protocol/in-sync-set';
 import type { SettingValue } from '@koi/lib/settings/setting';
 import * as v from 'valibot';
-import type { Master, Member } from '../core/facts/invocation.ts';
+import type { Master } from '../core/facts/invocation.ts';
 
 /** The settings by their names in agent.yaml, in camel case (`firstHost`). A setting without a value is absent. */
 export type SettingValues = Readonly<Record<string, SettingValue>>;
@@ -12,7 +12,6 @@ export interface CallSettings {
   readonly values: SettingValues;
   /** The first line of the file in `password-file`. Empty if that cannot be read. */
   readonly password: string;
-  readonly electors: readonly Member[];
   /** The master, even if it is this host or its address is not known. */
   readonly master: Master | undefined;
   /** Only for a proxy: the services that are promoted on the master. */

@@ -1,20 +1,17 @@
-// Finds the addresses that a server has skipped at its start because its host lacked them (T5).
+// Finds the addresses on which a server listens, and those that it has skipped because its host lacked them (T5).
 import { readFile } from 'node:fs/promises';
-import { BlockList, isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Member } from '../core/facts/invocation.ts';
 import { countNetworkAddresses } from '../core/rules/differences.ts';
-import { listeningAddresses } from './tcp-table.ts';
+import { covers, type Sockets } from '../core/rules/listening.ts';
+import { plainAddress } from './needed-addresses.ts';
+import { addressesOnPort } from './tcp-table.ts';
 
-/** Whether a socket of this host listens on the port, at this address or at its family's wildcard. */
-async function listensOn(address: string, port: number): Promise<boolean> {
-  const [name, family, wildcard] = isIPv6(address)
-    ? (['tcp6', 'ipv6', '::'] as const)
-    : (['tcp', 'ipv4', '0.0.0.0'] as const);
-  const table = await readFile(`/proc/net/${name}`, 'utf8').catch(unlessMissing);
-  const bound = new BlockList();
-  for (const one of listeningAddresses(table, port)) bound.addAddress(one, family);
-  return bound.check(address, family) || bound.check(wildcard, family);
+/** Returns the addresses of this host's sockets with this port. */
+export async function socketsAt(port: number): Promise<Sockets> {
+  const read = (name: string) => readFile(`/proc/net/${name}`, 'utf8').catch(unlessMissing);
+  return addressesOnPort((await Promise.all(['tcp', 'tcp6'].map(read))).join('\n'), port);
 }
 
 /** Returns an empty table for a missing file, and rethrows other errors. A kernel without IPv6 has no table for it. */
@@ -46,9 +43,8 @@ export async function findUnboundAddresses(
   port: number,
   members: readonly Member[],
 ): Promise<readonly string[]> {
-  const unbound: string[] = [];
-  for (const address of movableAddresses(addresses, members)) {
-    if (!(await listensOn(address, port))) unbound.push(address);
-  }
-  return unbound;
+  const movable = movableAddresses(addresses, members);
+  if (movable.length === 0) return [];
+  const { bound } = await socketsAt(port);
+  return movable.filter((address) => !covers(bound, plainAddress(address)));
 }

@@ -1,7 +1,8 @@
 // Finds the processes of a server, reads their state, and kills them.
 import type { ChildProcess } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { GONE, unless } from '@koi/lib/base/files';
 import type { Duration } from '@koi/lib/base/time';
 import { readBootId } from '@koi/lib/loop/uptime';
 import { isSameFile } from './owned-files.ts';
@@ -31,6 +32,14 @@ export function incarnationOf(id: number | undefined): string | undefined {
   // The 22nd field. The second one is the name in parentheses, which may contain anything.
   const startedAt = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
   return startedAt && `${readBootId()}.${id}.${startedAt}`;
+}
+
+/** What waits for a restart after an upgrade of a server's package. */
+export const NEW_RELEASE = 'the new release';
+
+/** Whether the file of a process's program has been replaced or removed since its start. */
+export function runsReplacedProgram(id: number | undefined): boolean {
+  return unless(GONE, () => readlinkSync(`/proc/${id}/exe`))?.endsWith(' (deleted)') === true;
 }
 
 /** Returns the ids of all processes whose command name is one of `names`. */

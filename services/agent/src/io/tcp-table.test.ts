@@ -1,6 +1,6 @@
 // Tests what koi reads from the kernel's table of sockets.
 import test from 'ava';
-import { listeningAddresses, unansweredPorts } from './tcp-table.ts';
+import { addressesOnPort, unansweredPorts } from './tcp-table.ts';
 
 const ANY = '0000000000000000FFFF0000';
 
@@ -20,7 +20,6 @@ test('a lost packet, a full window and another server are no unanswered clients'
 });
 
 test('only a listening socket on the port has a bound address', (t) => {
-  const ofIPv6 = '2001:0db8:0000:0000:0000:0000:0000:0001';
-  t.deepEqual(listeningAddresses(TABLE, 5432), ['0.0.0.0', ofIPv6]);
-  t.deepEqual(listeningAddresses(TABLE, 22), []);
+  t.deepEqual(addressesOnPort(TABLE, 5432).bound, ['0.0.0.0', '2001:db8::1']);
+  t.deepEqual(addressesOnPort(TABLE, 22).bound, []);
 });

@@ -1,5 +1,13 @@
 // Finds a server's sockets in the kernel's tables, /proc/net/tcp and tcp6.
-import { LISTENS, parseHexAddress, parseSocketRow, type TcpSocket } from '@koi/lib/base/tcp-socket';
+import {
+  ESTABLISHED,
+  LISTENS,
+  parseHexAddress,
+  parseSocketRow,
+  type TcpSocket,
+} from '@koi/lib/base/tcp-socket';
+import type { Sockets } from '../core/rules/listening.ts';
+import { plainAddress } from './needed-addresses.ts';
 
 /**
  * The number of retransmissions from which a client counts as unresponsive. One packet may get lost on any link. The
@@ -12,11 +20,17 @@ function socketsOn(table: string, port: number): readonly TcpSocket[] {
   return sockets.filter((socket) => socket.port === port);
 }
 
-/** Returns the local addresses at which sockets listen on `port`. `table` is the text of /proc/net/tcp or tcp6. */
-export function listeningAddresses(table: string, port: number): readonly string[] {
-  return socketsOn(table, port)
-    .filter(({ state }) => state === LISTENS)
-    .map(({ address }) => parseHexAddress(address));
+/**
+ * Returns the local addresses at which sockets listen on `port`, and those to which clients are connected. `table` has
+ * the rows of /proc/net/tcp, tcp6 or both.
+ */
+export function addressesOnPort(table: string, port: number): Sockets {
+  const sockets = socketsOn(table, port);
+  const inState = (wanted: string) => {
+    const found = sockets.filter(({ state }) => state === wanted).map(({ address }) => address);
+    return [...new Set(found)].map((address) => plainAddress(parseHexAddress(address)));
+  };
+  return { bound: inState(LISTENS), used: inState(ESTABLISHED) };
 }
 
 /** The ports of the clients of a server that have stopped acknowledging its packets. */

@@ -174,7 +174,7 @@ export class MysqlUpkeep {
       unseen: primary?.unseen,
       shutOut: primary ? flags.get('shutOut') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
-      unsafeTables: primary ? instance.tables.unsafe : [],
+      unsafeTables: primary ? this.#unsafeTables(primary) : [],
       importers: primary?.running?.connections.map(({ id, user }) => `${id} of user ${user}`),
       missingTables: primary ? this.#missingTables(primary) : [],
       unread: accountFault?.why ?? this.#trouble,
@@ -198,6 +198,14 @@ export class MysqlUpkeep {
     );
     this.#refused = { lapse, why: this.#refusal ?? this.#refused.why };
     return hasLasted(lapse) ? this.#refused.why : undefined;
+  }
+
+  /** Returns the primary's tables that are not InnoDB, unless their loss is accepted. */
+  #unsafeTables({ tableChanges }: PrimaryFacts): readonly string[] {
+    const { tables, settings } = this.#server.instance;
+    if (settings.mayLose.includes('non-innodb-tables')) return [];
+    tables.refresh(tableChanges);
+    return tables.unsafe;
   }
 
   #missingTables({ followers, tableChanges }: PrimaryFacts): readonly string[] {

@@ -12,6 +12,7 @@ import { RepeatedComparison } from '../io/primary-comparison.ts';
 import { ServerFull } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
 import { COMPARED, type Needs, type ServerTraits, serverDifferences } from './core/differences.ts';
+import { addressesIn } from './server/bind-addresses.ts';
 import type { Dialect } from './server/dialect.ts';
 import type { MysqlInstance } from './server/instance.ts';
 import { queryServerStatus, variablesOf } from './server/questions.ts';
@@ -45,7 +46,7 @@ async function traitsOf(session: MysqlSession, dialect: Dialect): Promise<Server
     hasTls: (await queryServerStatus(session, dialect)).hasTls,
     version: values.get('version') ?? '',
     connectionsUsed: Number(used.Value),
-    listensEverywhere: /(^|,)(\*|0\.0\.0\.0|::|)(,|$)/.test(values.get('bind_address') ?? ''),
+    addresses: addressesIn(values.get('bind_address') ?? '', dialect),
     plugins: await session.rows(PLUGINS, v.object({ name: Text, type: Text })),
   };
 }
@@ -151,10 +152,16 @@ export class MysqlComparison {
     primaryName: string,
     primary: ServerTraits,
   ): Promise<readonly Difference[]> {
-    const { dialect, statusSession } = this.#instance;
+    const { dialect, statusSession, invocation } = this.#instance;
     const local = await statusSession.get();
     const [own, needs] = [await traitsOf(local, dialect), await this.#readNeeds(local)];
-    return serverDifferences({ primary, own, needs, primaryName });
+    return serverDifferences({
+      primary,
+      own,
+      needs,
+      primaryName,
+      clientAddresses: invocation.clientAddresses,
+    });
   }
 
   /**

@@ -1,14 +1,18 @@
 // The part of MariaDB and MySQL in `add-service`: it finds this host's server, running or not.
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { AgentInventory, FoundServer } from '@koi/lib/services/host-inventory';
+import type { AgentInventory, FoundServer, Risk } from '@koi/lib/services/host-inventory';
 import type { InventoryAnswer, InventoryRequest } from '@koi/lib/services/inventory-request';
 import { readTree } from '../configuration/core/configuration-tree.ts';
 import { DISK } from '../configuration/disk-files.ts';
+import { listed } from '../core/rules/differences.ts';
+import { isLocalOnly } from '../core/rules/listening.ts';
 import { classifyData, sizesOf, tryAccounts } from '../io/found-data.ts';
+import { namesIn } from '../io/owned-files.ts';
 import { outputOf } from '../io/programs.ts';
 import { processesNamed } from '../io/server-processes.ts';
 import { isForServer, OPTIONS } from './core/syntax.ts';
+import { addressesIn } from './server/bind-addresses.ts';
 import { userDatabases, wasReplica } from './server/data-facts.ts';
 import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
 import { findAccounts } from './server/found-accounts.ts';
@@ -23,7 +27,6 @@ import {
 } from './server/places.ts';
 import { type Settings, settingsIn } from './server/settings.ts';
 import { accountName, locksKoiOut } from './steps/accounts.ts';
-import { isDefaultBindAddress } from './steps/start-server.ts';
 
 const PROGRAMS = [MARIADB.program, MYSQL.program];
 
@@ -89,20 +92,30 @@ export async function dataIn(
   };
 }
 
-/** Returns the configured bind addresses and where they are set, or nothing if the server will listen on all anyway. */
-async function bindOf({ bind }: MysqlPlaces, settings: Settings, dialect: Dialect) {
-  if (isDefaultBindAddress(bind) || bind === '*') return {};
+/** Returns the configured bind addresses and where they are set, or nothing if the server listens on all. */
+async function bindOf(places: MysqlPlaces, settings: Settings, dialect: Dialect) {
+  const bind = addressesIn(places.bind, dialect);
+  if (isLocalOnly(bind)) return { isLocalOnly: true };
+  if (bind.includes('*')) return {};
   const files = await optionFiles(settings, dialect.program);
   const { lines } = readTree(
     files.map((path) => ({ role: path, path, syntax: OPTIONS })),
     DISK,
   );
   const line = lines.findLast((one) => one.name === 'bind_address' && isForServer(one));
-  // MySQL's socket for `::` takes IPv4, too.
-  return {
-    bind: dialect === MYSQL && bind === '::' ? ['*'] : bind.split(','),
-    bindPlace: line?.place,
-  };
+  return { bind, bindPlace: line?.place };
+}
+
+/** Returns the risk of the tables that are not InnoDB, which are recognised by their files. MEMORY has none. */
+function risksIn(places: MysqlPlaces): readonly Risk[] {
+  const tables = userDatabases(places).flatMap((database) =>
+    namesIn(join(places.data, database)).flatMap((file) =>
+      /\.(MYD|MAD|CSV|ARZ)$/.test(file) ? `${database}.${file.slice(0, -4)}` : [],
+    ),
+  );
+  if (tables.length === 0) return [];
+  const text = `a failover may lose or corrupt rows of ${listed(tables, 3)}, whose storage engine has no transactions`;
+  return [{ kind: 'non-innodb-tables', text, remedy: 'run ALTER TABLE ... ENGINE = InnoDB' }];
 }
 
 async function findServer({ service, password, ports }: InventoryRequest): Promise<AgentInventory> {
@@ -141,6 +154,7 @@ async function findServer({ service, password, ports }: InventoryRequest): Promi
     ...(await dataIn(places, dialect, program)),
     ...(await sizesOf(places.data, UNCOPIED)),
     settings: {},
+    risks: risksIn(places),
     ...(await bindOf(places, settings, dialect)),
     obstacle:
       isGalera === 'TRUE'

@@ -19,7 +19,7 @@ import { hasUnprovedCopy } from '../io/copy-count.ts';
 import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
 import type { Chore } from '../io/database.ts';
 import { Refusal } from '../io/repeated-probe.ts';
-import { incarnationOf } from '../io/server-processes.ts';
+import { incarnationOf, NEW_RELEASE } from '../io/server-processes.ts';
 import { awaitFirstResults } from '../io/takeover-probes.ts';
 import { NoAnswer, now, within } from '../io/waiting.ts';
 import { BacklogWatch } from './backlog-watch.ts';
@@ -36,6 +36,7 @@ import { staysPrimary } from './core/write-access.ts';
 import { ImportWatch } from './import-watch.ts';
 import type { PrimaryFacts } from './primary-chores.ts';
 import { MysqlProbes } from './probes.ts';
+import { addressesIn } from './server/bind-addresses.ts';
 import { userDatabases, wasReplica } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
 import { LocalWrites } from './server/local-writes.ts';
@@ -173,7 +174,18 @@ export class MysqlObserver {
       queryError: this.#queryError,
       temporaryFault: this.#probes.temporaryFault,
     };
-    return [...this.upkeep.checks, ...resourceChecks(facts, now()), ...this.#comparison.checks];
+    return [
+      ...this.upkeep.checks,
+      ...resourceChecks(facts, now()),
+      ...this.#comparison.checks,
+      ...this.#instance.listening.report.checks,
+    ];
+  }
+
+  /** What waits for a restart of the server. */
+  get #pending(): readonly string[] {
+    const { listening, hasReplacedProgram } = this.#instance;
+    return [...listening.report.pending, ...(hasReplacedProgram ? [NEW_RELEASE] : [])];
   }
 
   /**
@@ -302,7 +314,7 @@ export class MysqlObserver {
       kind: 'primary',
       position,
       complete: position.offset,
-      pending: [],
+      pending: this.#pending,
       impostors: [],
       followers: [],
       synchronousStandbys: undefined,
@@ -392,7 +404,7 @@ export class MysqlObserver {
       replayed: instance.positionOf(executed).offset,
       ...(isTended && (await this.#unlessRefused(this.#backlog.measure(serverStatus)))),
       synchronousStandbys: this.#plannedSynchronousStandbys,
-      pending: [],
+      pending: this.#pending,
       isReceiving: channel?.receives === 'yes' && !hasFailed,
       lineage: `${instance.process} ${writersIn(received)}`,
       isSealed,
@@ -430,7 +442,9 @@ export class MysqlObserver {
   }
 
   async #probe(serverStatus: ServerStatus | undefined): Promise<void> {
-    const { invocation } = this.#instance;
+    const { invocation, listening, process, settings, places, dialect } = this.#instance;
+    const configured = addressesIn(places.bind, dialect);
+    if (serverStatus) listening.refresh({ process, port: settings.port, configured }, invocation);
     const probing = this.#probes.refresh(peersOf(invocation), serverStatus);
     await awaitFirstResults(probing, invocation.isSealing);
   }

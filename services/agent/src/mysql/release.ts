@@ -2,6 +2,7 @@
 // drops last.
 
 import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
@@ -9,6 +10,7 @@ import type { ReleaseRequest } from '@koi/lib/services/server-release';
 import { refused } from '@koi/lib/terminal/command-failure';
 import * as v from 'valibot';
 import { BootFiles } from '../io/boot-files.ts';
+import { isOfThisHost, sourceToward } from '../io/needed-addresses.ts';
 import { within } from '../io/waiting.ts';
 import { bytesOf, type ReleasedFiles, withLastLine } from '../release/released-files.ts';
 import {
@@ -28,6 +30,7 @@ import {
   ERRORS,
   errorNumberOf,
   keptSession,
+  lacksTls,
   MysqlSession,
   type Statement,
   Text,
@@ -37,6 +40,7 @@ import { START_TRACE } from './server/start-trace.ts';
 import {
   accountName,
   dropStatement,
+  PEER_ACCOUNTS,
   standbyAccountCondition,
   synchronousStandbyUser,
 } from './steps/accounts.ts';
@@ -59,6 +63,16 @@ const ADMINISTRATORS = "super_priv = 'Y' and update_priv = 'Y' and user <> 'koi'
  * mariadb-upgrade in the background, which locks the grant tables again and again. That took 30 s on a busy host.
  */
 const STATEMENT_MAX: Duration = 300_000;
+
+/** Leaves out the addresses that this host lacks, such as a virtual one. Without koi, the server would not start. */
+function bindableHere(bind: string): string {
+  const isAway = (one: string) =>
+    isIP(one) !== 0 && !/^(127\..*|0\.0\.0\.0|::)$/.test(one) && !isOfThisHost(one);
+  return bind
+    .split(',')
+    .filter((one) => !isAway(one))
+    .join();
+}
 
 /** The server's id and bind address, strictly validated because root may write them into its own files. */
 const Identity = v.object({
@@ -114,7 +128,7 @@ export class MysqlRelease implements ReleasedServer {
       units: this.#dialect === MYSQL ? ['mysql.service', 'mysqld.service'] : ['mariadb.service'],
       namedFile: usual.includes(main) ? undefined : main,
       places: this.#places,
-      settings: { ...log, port: `${port}`, 'bind-address': bind, 'server-id': id },
+      settings: { ...log, port: `${port}`, 'bind-address': bindableHere(bind), 'server-id': id },
     };
   }
 
@@ -157,24 +171,32 @@ export class MysqlRelease implements ReleasedServer {
   }
 
   /**
-   * Reports whether both replication threads run. The remaining account koi@% may query that, unless an anonymous
-   * account for localhost hides it. `mariadb-install-db` creates such an account, and also one for the server's own
-   * user.
+   * Reports whether both replication threads run. Only the accounts for the hosts' addresses are left, so it connects
+   * to the address from which this host reaches the primary.
    */
   async follows(): Promise<StepResult> {
-    for (const user of ['koi', 'mysql']) {
-      try {
-        const { channel } = await (await this.#open(user)).use((one) =>
-          queryServerStatus(one, this.#dialect),
-        );
-        return linkResult(channel?.receives === 'yes' && channel.executes);
-      } catch (error) {
-        if (!DENIALS.includes(errorNumberOf(error))) return notYet(error);
-      }
+    const { port, password } = this.#settings;
+    const host = await sourceToward(this.#request.address);
+    const tls = { ssl: { rejectUnauthorized: false } };
+    const open = (more = {}) =>
+      within(
+        ANSWER_MAX,
+        MysqlSession.open({ host, port, user: 'koi', password, ...more }, [
+          this.#dialect.unlimited,
+        ]),
+      );
+    try {
+      const session = await open(tls).catch((error) =>
+        lacksTls(error) ? open() : Promise.reject(error),
+      );
+      const { channel } = await session.use((one) => queryServerStatus(one, this.#dialect));
+      return linkResult(channel?.receives === 'yes' && channel.executes);
+    } catch (error) {
+      if (!DENIALS.includes(errorNumberOf(error))) return notYet(error);
     }
     throw refused(
       `koi can no longer log in on ${this.#request.host}, so it cannot check whether the server is replicating`,
-      `run \`${this.#dialect.showChannels}\` to check. Drop the anonymous account ''@localhost, if there is one`,
+      `run \`${this.#dialect.showChannels}\` to check`,
     );
   }
 
@@ -216,7 +238,8 @@ export class MysqlRelease implements ReleasedServer {
       hosts.map(synchronousStandbyUser),
     );
     await this.#execute(...(await accountsOf(session, synchronousStandbys)).map(dropStatement));
-    if (!keepsStandbys) await this.#execute("drop user if exists koi@'%'");
+    if (!keepsStandbys)
+      await this.#execute(...(await accountsOf(session, PEER_ACCOUNTS)).map(dropStatement));
     if (role === 'primary')
       await this.#execute(
         'set sql_log_bin = 1',
@@ -228,7 +251,7 @@ export class MysqlRelease implements ReleasedServer {
   }
 
   /**
-   * Whether koi@localhost has been dropped. A login then fails, or gets the standbys' account koi@% if that remains.
+   * Whether koi@localhost has been dropped. A login then fails, or gets an account koi@% of 0.3.0 if that remains.
    */
   async #isAccountGone(): Promise<boolean> {
     const session = await this.#open('koi').catch(unlessDenied);

@@ -1,12 +1,17 @@
 // Starts, finds and ends PgBouncer's process.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { runProgram } from '../io/programs.ts';
-import { KILL_MAX, processText, signalQuietly } from '../io/server-processes.ts';
+import {
+  KILL_MAX,
+  NEW_RELEASE,
+  processText,
+  runsReplacedProgram,
+  signalQuietly,
+} from '../io/server-processes.ts';
 import { becomesTrue } from '../io/waiting.ts';
 import type { PoolerConsole } from './console.ts';
 import { complaintsIn } from './core/complaints.ts';
@@ -46,9 +51,7 @@ export class PoolerProcess {
     const keys = (await this.#console.fixedSettings()).filter(
       (key) => started.get(key) !== settings.get(key),
     );
-    return readlinkSync(`/proc/${this.id}/exe`).endsWith(' (deleted)')
-      ? [...keys, 'the new release']
-      : keys;
+    return runsReplacedProgram(this.id) ? [...keys, NEW_RELEASE] : keys;
   }
 
   /**

@@ -101,6 +101,11 @@ export class PostgresComparison {
     return this.#own.revision;
   }
 
+  /** The value of listen_addresses in this host's own files. Undefined until the server has been described. */
+  get filedAddresses(): string | undefined {
+    return this.#own.profile?.settings.find(({ name }) => name === 'listen_addresses')?.filed;
+  }
+
   /** The settings that this standby keeps as high as the primary has them, whatever its own files say. */
   get raised(): readonly string[] {
     return this.#raised;
@@ -291,8 +296,10 @@ export class PostgresComparison {
       this.#present.note({ differences: [] });
       return;
     }
-    const pair = this.#pairOf(own, this.#present.primary, heard.profile);
-    const inputs = [own, heard.profile, found, pair.here.host.address, pair.primary.host.address];
+    const { clientAddresses } = this.#instance.invocation;
+    const pair = { ...this.#pairOf(own, this.#present.primary, heard.profile), clientAddresses };
+    const addresses = [pair.here.host.address, pair.primary.host.address, clientAddresses.join()];
+    const inputs = [own, heard.profile, found, ...addresses];
     if (inputs.every((input, place) => input === this.#compared?.[place])) return;
     this.#compared = inputs;
     this.#present.note({ differences: profileDifferences(pair, found?.usages ?? []) });

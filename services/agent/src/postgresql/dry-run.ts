@@ -63,7 +63,7 @@ async function askSource(instance: Instance, source: string, command: string): P
   const connections =
     instance.invocation.value === ''
       ? await formerConnections(instance)
-      : [parseConnectionString(conninfoOf(instance.settings, [instance.memberOf(source)]))];
+      : [parseConnectionString(conninfoOf(instance.peerSettings, [instance.memberOf(source)]))];
   let why = '';
   for (const connection of connections) {
     const { succeeded, out, errors } = await runClient(

@@ -17,16 +17,20 @@ import {
 import * as v from 'valibot';
 import { readTree } from '../configuration/core/configuration-tree.ts';
 import { DISK } from '../configuration/disk-files.ts';
+import { isLocalOnly } from '../core/rules/listening.ts';
 import { POSTGRESQL_SETTINGS, type PostgresqlSettings } from '../io/agent-settings.ts';
 import { settingsOf } from '../io/call-settings.ts';
 import { classifyData, sizesOf, tryAccounts } from '../io/found-data.ts';
 import { namesIn, textOf } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
 import { withoutOwnRules } from './core/access-rules.ts';
+import { slotOf } from './core/server-settings.ts';
 import { listIn } from './core/setting-differences.ts';
 import { SETTINGS } from './core/syntax.ts';
+import { walSlotOf } from './core/wal-slots.ts';
 import { AUTO_FILE } from './server/auto-settings.ts';
 import { withShortSession } from './server/database-usage.ts';
+import { risksIn } from './server/found-risks.ts';
 import {
   askSetting,
   debianPrograms,
@@ -40,6 +44,7 @@ import {
   versionIn,
 } from './server/places.ts';
 import { listenerOf } from './server/postmaster.ts';
+import { textsFrom } from './server/questions.ts';
 import { environmentFileVariables } from './server/server-variables.ts';
 import type { Question } from './server/session.ts';
 import { storedRoles } from './server/stored-roles.ts';
@@ -154,11 +159,12 @@ async function dataIn(places: Places) {
   return isStandby ? { ...found, data: 'standby' as const } : found;
 }
 
-/** Returns listen_addresses and the line that sets it. Without such a line, koi lets the server listen everywhere. */
-function bindIn(files: readonly string[]): Pick<FoundServer, 'bind' | 'bindPlace'> {
+/** Returns listen_addresses and the line that sets it, or that the server listens only on loopback. */
+function bindIn(files: readonly string[]): Pick<FoundServer, 'bind' | 'bindPlace' | 'isLocalOnly'> {
   const roots = files.map((path) => ({ role: path, path, syntax: SETTINGS }));
   const line = readTree(roots, DISK).lines.findLast(({ name }) => name === 'listen_addresses');
-  return { bind: line && listIn(line.value), bindPlace: line?.place };
+  const bind = listIn(line?.value ?? 'localhost');
+  return isLocalOnly(bind) ? { isLocalOnly: true } : { bind, bindPlace: line?.place };
 }
 
 async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
@@ -200,7 +206,7 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
     variables: Object.keys(environmentFileVariables(configuration)),
     isParked: found.data === 'standby' && (await setting('primary_conninfo')) === '',
     archives: found.data === 'own' && ['on', 'always'].includes(await setting('archive_mode')),
-    isLocalOnly: found.data === 'own' && (await setting('listen_addresses')) === 'localhost',
+    ...(found.data === 'own' && { risks: await risksIn(directory, version) }),
     ...bindIn([file, join(directory, AUTO_FILE)]),
     // koi-setup installs missing programs.
     obstacle: hasServerProgram(bin) ? doubt : undefined,
@@ -223,17 +229,28 @@ async function findServers(settings: PostgresqlSettings): Promise<AgentInventory
   };
 }
 
+/** Returns the statement that drops those of these physical slots that exist. The names need no escaping. */
+function droppingSlots(names: readonly string[]) {
+  return textsFrom(`select pg_drop_replication_slot(slot_name)::text from pg_replication_slots
+    where slot_type = 'physical' and not active and slot_name = any ('{${names}}')`);
+}
+
 /**
  * Answers one request of koi-setup: describes all PostgreSQL servers of this host (`find`) or only the service's
- * (`find-own`), or lists the application users with their password hashes.
+ * (`find-own`), drops the slots of a removed host, or lists the application users with their password hashes.
  */
 export async function answerInventory({
   step,
   service,
+  host = '',
 }: InventoryRequest): Promise<InventoryAnswer> {
   const settings = settingsOf(POSTGRESQL_SETTINGS, service.settings);
   if (step === 'find') return { found: await findServers(settings) };
   if (step === 'find-own') return { found: { servers: [await findServer(settings)] } };
+  if (step === 'forget-host') {
+    await ask(await findPlaces(settings), droppingSlots([walSlotOf(host), slotOf(host)]));
+    return {};
+  }
   const logins = await ask(await findPlaces(settings), LOGINS).catch((error) => {
     throw new Error(`cannot list the PostgreSQL users: ${messageOf(error)}`);
   });

@@ -13,7 +13,8 @@ import { now } from '../io/waiting.ts';
 import { PostgresComparison } from './comparison.ts';
 import { notesAfterLogin } from './core/archive-backlog.ts';
 import type { Unlogged } from './core/checks.ts';
-import { segmentBytesOf } from './core/configuration-facts.ts';
+import { runningValue, segmentBytesOf } from './core/configuration-facts.ts';
+import { addressesIn } from './core/server-settings.ts';
 import type { Instance } from './server/instance.ts';
 import { openLocal } from './server/local-session.ts';
 import {
@@ -23,10 +24,9 @@ import {
   type Receivers,
   type ServerFacts,
   type ServerStatus,
-  textsFrom,
 } from './server/questions.ts';
 import { codeOf, LACKS_RIGHT, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
-import { databasesWithUnlogged } from './server/unlogged-files.ts';
+import { UnloggedTables } from './server/unlogged-tables.ts';
 import { keepWal } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
@@ -34,10 +34,6 @@ import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 const SEARCH_EVERY: Duration = 5_000;
 /** The pause after a search is at least this multiple of its duration. With very many tables it takes long. */
 const SEARCH_PAUSE_FACTOR = 100;
-
-const DATABASE_NAMES = textsFrom(
-  'select quote_ident(datname) from pg_database where oid = any ($1::oid[]) order by datname',
-);
 
 /**
  * The usual interval of login probes. Each costs both hosts a process and a hash. A change that koi can see starts the
@@ -84,7 +80,8 @@ export class PostgresProbes {
   readonly #probes: TakeoverProbes<Peer>;
   readonly #search: RepeatedProbe<readonly string[]>;
   #searchTime: Duration = 0;
-  readonly #slots: RepeatedProbe<readonly string[]>;
+  readonly #tables: UnloggedTables;
+  readonly #slots: RepeatedProbe<readonly Check[]>;
   #receivers: Receivers = [];
   /** The facts given to the last `refresh`, which starts the probes. */
   #facts: ServerFacts = { serverStatus: undefined, details: undefined };
@@ -101,6 +98,7 @@ export class PostgresProbes {
       },
       wake,
     );
+    this.#tables = new UnloggedTables(instance);
     this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
     this.#slots = new RepeatedProbe(async () => {
       const { serverStatus, details } = this.#facts;
@@ -116,14 +114,15 @@ export class PostgresProbes {
     return this.#probes.results;
   }
 
-  /** How this server differs from the primary, and the warnings about its slots. */
+  /** How this server differs from the primary, and the warnings about its slots and addresses. */
   get checks(): readonly Check[] {
-    const { value, result } = this.#slots;
-    const text = result?.failure
-      ? `koi cannot keep WAL for the other hosts: ${result.failure.why}`
-      : value?.join('. ');
-    const warnings = text ? [checkOf('replication-slots', 'warning', text, now())] : [];
-    return [...this.#comparison.checks, ...warnings];
+    const { value = [], result } = this.#slots;
+    const why = result?.failure && `koi cannot keep WAL for the other hosts: ${result.failure.why}`;
+    return [
+      ...this.#comparison.checks,
+      ...(why ? [checkOf('replication-slots', 'warning', why, now())] : value),
+      ...this.#instance.listening.report.checks,
+    ];
   }
 
   /** The settings that no restart of this standby would change. */
@@ -132,13 +131,13 @@ export class PostgresProbes {
   }
 
   /**
-   * The databases with unlogged tables, or why the search has failed. Undefined until a search on this primary has
-   * ended.
+   * Some unlogged tables, or why the search has failed. Undefined until a search on this primary has ended, and if
+   * their loss is accepted.
    */
   get unlogged(): Unlogged | undefined {
     const { value, result } = this.#search;
     if (this.#facts.serverStatus?.isStandby !== false) return undefined;
-    if (value !== undefined) return { databases: value };
+    if (value !== undefined) return { tables: value };
     return result?.failure && { failure: result.failure.why };
   }
 
@@ -153,26 +152,36 @@ export class PostgresProbes {
    * next answer this host waits for.
    */
   refresh(facts: ServerFacts, peers: readonly string[], urgent: readonly string[]): Promise<void> {
-    const { invocation } = this.#instance;
-    const { serverStatus } = facts;
+    const { invocation, settings, run } = this.#instance;
+    const { serverStatus, details } = facts;
     this.#facts = facts;
+    run.noteTls(details && runningValue(details.configuration, 'ssl'));
     // No status call waits for the search.
-    if (serverStatus?.isStandby === false)
+    if (serverStatus?.isStandby === false && !settings.mayLose.includes('unlogged-tables'))
       void this.#search.refresh(Math.max(SEARCH_EVERY, SEARCH_PAUSE_FACTOR * this.#searchTime));
     else this.#search.forget();
     if (!invocation.isSealing)
       void this.#slots.refresh(
         SLOTS_EVERY,
-        `${serverStatus?.file} ${serverStatus?.senders.length} ${invocation.inSync?.members}`,
+        `${serverStatus?.file} ${serverStatus?.senders.length} ${invocation.inSync?.members} ${settings.mayLose}`,
       );
     const master = peers.find((host) => host === invocation.master?.name);
     this.#comparison.refresh(serverStatus, this.peer(master)?.isStandby === false);
+    if (serverStatus !== undefined) this.#watchListening();
     return this.#probes.refresh(peers, serverStatus && this.#schedulesAfter(serverStatus, urgent));
   }
 
+  #watchListening(): void {
+    const { listening, postmaster, settings, invocation } = this.#instance;
+    const filed = this.#comparison.filedAddresses;
+    if (filed === undefined) return;
+    const server = { process: postmaster?.id, port: settings.port, configured: addressesIn(filed) };
+    listening.refresh(server, invocation);
+  }
+
   #schedulesAfter(serverStatus: ServerStatus, urgent: readonly string[]): Schedules {
-    const { settings, invocation, places } = this.#instance;
-    const { passfile, tls, tlsCa, tlsDomain } = settings;
+    const { peerSettings, invocation, places } = this.#instance;
+    const { passfile, tls, tlsCa, tlsDomain, offersTls, differs } = peerSettings;
     const { revision, awaitsMaster } = this.#comparison;
     const circumstances = [
       stampOf(passfile),
@@ -180,6 +189,8 @@ export class PostgresProbes {
       tls,
       tlsCa,
       tlsDomain,
+      offersTls,
+      differs,
       // The role's password comes to a standby by replication, so a change of it is seen here, too.
       this.#facts.details?.role?.verifier,
       invocation.value,
@@ -207,11 +218,10 @@ export class PostgresProbes {
   }
 
   async #findUnlogged(): Promise<readonly string[]> {
-    const { data, places, local } = this.#instance;
     const start = now();
-    const found = await databasesWithUnlogged(data, places.version);
+    const tables = await this.#tables.find();
     this.#searchTime = Math.min(now() - start, SEARCH_EVERY);
-    return found.length === 0 ? [] : await local.ask(DATABASE_NAMES, [`{${found.join(',')}}`]);
+    return tables;
   }
 
   /**

@@ -249,8 +249,10 @@ export class PostgresRelease implements ReleasedServer {
         ? await this.#keepCopy(tlsCa, 'standby-ca.pem')
         : tlsCa,
     };
+    // Without koi, nobody would adapt the connection string if TLS is turned off later.
+    const peer = { ...settings, version: this.#version, offersTls: false };
     const prefix = conninfoPrefix(serverVariables({ places: this.#places }));
-    return `${prefix}${conninfoOf(settings, [{ name: primary, address }])} application_name=${host}`;
+    return `${prefix}${conninfoOf(peer, [{ name: primary, address }])} application_name=${host}`;
   }
 
   /** Copies a file that would be removed with koi into the data directory. Resolves with the path of the copy. */
@@ -264,7 +266,13 @@ export class PostgresRelease implements ReleasedServer {
    * Runs `work` in a new local session, with a timeout that covers the login: a short session's own starts after it.
    */
   #withSession<Value>(work: (session: Session) => Promise<Value>): Promise<Value> {
-    const version = Number(readFileSync(join(this.#places.data, 'PG_VERSION'), 'utf8'));
-    return within(ANSWER_MAX, withShortSession({ ...this.#settings, version }, work));
+    return within(
+      ANSWER_MAX,
+      withShortSession({ ...this.#settings, version: this.#version }, work),
+    );
+  }
+
+  get #version(): number {
+    return Number(readFileSync(join(this.#places.data, 'PG_VERSION'), 'utf8'));
   }
 }

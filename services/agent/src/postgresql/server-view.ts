@@ -3,6 +3,7 @@
 import { isNamedReplica, isReadReplica } from '../core/rules/read-replica.ts';
 import type { Follower, Primary } from '../core/synchronous/facts/snapshot.ts';
 import { isSameFile } from '../io/owned-files.ts';
+import { NEW_RELEASE } from '../io/server-processes.ts';
 import { confirmsTooEarly } from './core/checks.ts';
 import { pendingSettings } from './core/configuration-facts.ts';
 import { settingsBelow } from './core/server-settings.ts';
@@ -29,12 +30,14 @@ function pendingOf(instance: Instance, { server, details }: Answered): readonly 
   const { invocation } = instance;
   if (details === undefined) return [];
   const { configuration } = details;
-  return [
+  const names = [
     ...pendingSettings(configuration, invocation.members.length),
+    ...instance.listening.report.pending,
     ...(confirmsTooEarly(configuration, invocation.commits) ? ['synchronous_commit'] : []),
     // An upgrade of the package replaces the program, and leaves the server running.
-    ...(isSameFile(`/proc/${server}/exe`, instance.program('postgres')) ? [] : ['the new release']),
+    ...(isSameFile(`/proc/${server}/exe`, instance.program('postgres')) ? [] : [NEW_RELEASE]),
   ];
+  return [...new Set(names)];
 }
 
 /**

@@ -195,6 +195,7 @@ export class RedisComparison {
         categoriesOf(own, disputedCategories(here, master)),
       ),
       expiredFile: await expiredFileOf(here),
+      clientAddresses: invocation.clientAddresses,
       movable: movableAddresses(addresses, invocation.members),
       unbound: await findUnboundAddresses(addresses, settings.port, invocation.members),
     });

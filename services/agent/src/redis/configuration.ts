@@ -69,14 +69,23 @@ export function quoted(text: string): string {
   return `"${bytes.replace(/[^\w./+=-]/g, escaped)}"`;
 }
 
+/** Returns the addresses in the configuration's `bind`. A hyphen before one lets the server start without it. */
+export function configuredAddresses(configuration: Configuration): readonly string[] {
+  return (configuration.get('bind') || '* -::*').split(' ').filter((address) => address !== '');
+}
+
 /**
  * Returns the configuration with which koi starts the server: an include of the host's file, followed by koi's own
- * settings. The text is never written to a file, since it contains the password.
+ * settings. The text is never written to a file, since it contains the password. `added`: the addresses that koi needs.
  */
-export function configurationText(settings: ServerSettings, writesAof: boolean): string {
+export function configurationText(
+  settings: ServerSettings,
+  writesAof: boolean,
+  added: readonly string[],
+): string {
   const configuration = configurationIn(settings.configuration);
-  const bind = configuration.get('bind') ?? '* -::*';
-  const addresses = bind.split(' ').filter((address) => address !== '');
+  // Redis 6.2 connects to its master from the first address.
+  const addresses = [...added, ...configuredAddresses(configuration)];
   if (!addresses.some((address) => LOOPBACK.test(address))) addresses.push('127.0.0.1');
   const decided = [
     ['requirepass', settings.password] as const,

@@ -10,10 +10,9 @@ import {
   type InventoryAnswer,
   type InventoryRequest,
 } from '@koi/lib/services/inventory-request';
-import { editFiles } from '../configuration/first-edit.ts';
 import { countNetworkAddresses } from '../core/rules/differences.ts';
 import { sizesOf } from '../io/found-data.ts';
-import { mayAccess, textOf } from '../io/owned-files.ts';
+import { mayAccess } from '../io/owned-files.ts';
 import { outputOf } from '../io/programs.ts';
 import { processesNamed } from '../io/server-processes.ts';
 import { within } from '../io/waiting.ts';
@@ -28,8 +27,6 @@ import { serverSettingsIn } from './instance.ts';
 import { ignoreErrorReply, RedisConnection, socketDriverFor, unansweredBy } from './session.ts';
 
 const ANSWER_MAX: Duration = 10_000;
-
-const ALL_ADDRESSES = 'bind * -::*';
 
 type Contents = Pick<FoundServer, 'data' | 'contents' | 'obstacle' | 'losses'> & {
   readonly bytes?: number;
@@ -217,23 +214,8 @@ async function findServer(
 }
 
 /**
- * Edits `bind` to all addresses if it has only loopback, and returns the edits that need root. Other addresses are
- * somebody's choice, and stay.
- */
-async function openToNetwork(path: string, configuration: Configuration) {
-  const before = textOf(path, 'latin1');
-  if (before === undefined) throw new Error(`${path} does not exist: install the server's package`);
-  if (!isLocalOnly(configuration)) return [];
-  const text = before.replaceAll(/^[ \t]*bind[ \t].*$/gim, ALL_ADDRESSES);
-  const isIncluded = !lineOf(configuration, 'bind')?.place.startsWith(`${path}:`);
-  return await editFiles([
-    { path, before, after: isIncluded ? `${text}\n${ALL_ADDRESSES}\n` : text },
-  ]);
-}
-
-/**
- * Answers a request of `koi-setup add-service`. The step `secrets` returns the configured password, and `configure`
- * opens a loopback-only configuration to the network. Any other step describes the installed server and its data.
+ * Answers a request of `koi-setup add-service`. The step `secrets` returns the configured password. Any other step
+ * describes the installed server and its data.
  */
 export async function answerInventory({
   step,
@@ -245,7 +227,5 @@ export async function answerInventory({
   const configuration = configurationIn(settings.configuration);
   if (step === 'secrets')
     return { password: lineOf(configuration, 'requirepass')?.values[0] ?? '' };
-  if (step === 'configure')
-    return { forRoot: await openToNetwork(settings.configuration, configuration) };
   return { found: await findServer(settings, configuration, ports) };
 }

@@ -90,7 +90,6 @@ export async function observeRedis(
       configuration: join(directory, 'redis.conf'),
     },
     password,
-    electors: [],
     master: undefined,
     masterPromoted: [],
     successor: '',

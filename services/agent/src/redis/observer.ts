@@ -3,9 +3,12 @@ import { access, constants, stat, statfs } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { ListeningWatch } from '../io/listening-watch.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { NEW_RELEASE, runsReplacedProgram } from '../io/server-processes.ts';
 import { now } from '../io/waiting.ts';
 import { configurationIn, wantsAof } from './configuration.ts';
+import { addressesIn } from './core/differences.ts';
 import { type DiskPoint, pointIn } from './core/disk-data.ts';
 import type { RedisServer, RedisSnapshot } from './core/snapshot.ts';
 import { timeoutDuringStall } from './core/stalled-server.ts';
@@ -39,6 +42,7 @@ export class RedisObserver {
   readonly #probes: RedisProbes;
   /** Whether the disk has room for a dump. It is a probe, since an observation must not wait for a disk that hangs. */
   readonly #room = new RepeatedProbe(() => this.#hasRoom());
+  readonly #listening = new ListeningWatch('bind');
   #config: ReadonlyMap<string, string> | undefined;
   /** The first of the consecutive observations that have found the process stalled. */
   #stall: { readonly since: Instant; readonly why: string } | undefined;
@@ -63,8 +67,17 @@ export class RedisObserver {
       ? server.kind === 'answering' || hasEnded
       : invocation.action === 'start';
     const configuration = isNeeded ? configurationIn(settings.configuration) : undefined;
+    const process = this.#instance.process?.id;
+    if (server.kind === 'answering' && configuration !== undefined) {
+      const configured = addressesIn(configuration.get('bind'));
+      this.#listening.refresh({ process, port: settings.port, configured }, invocation);
+    }
+    const { pending, checks } = this.#listening.report;
+    const isReplaced = server.kind === 'answering' && runsReplacedProgram(process);
     return {
       settings,
+      pending: [...pending, ...(isReplaced ? [NEW_RELEASE] : [])],
+      warnings: checks,
       needed: call.needed,
       successor: call.successor,
       server,

@@ -6,11 +6,14 @@ import { open } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { addedAddresses } from '../core/rules/listening.ts';
 import type { Task } from '../io/database.ts';
+import { bindableAmong, neededAddresses } from '../io/needed-addresses.ts';
 import { signalQuietly } from '../io/server-processes.ts';
 import { limitedCommand, variablesOfUnit } from '../io/server-unit.ts';
 import { becomesTrue } from '../io/waiting.ts';
 import { configurationIn, configurationText, hasOwnLog } from './configuration.ts';
+import { addressesIn } from './core/differences.ts';
 import { LEFT_OUT, QUOTING_LINE } from './core/public-texts.ts';
 import { lastWarnings } from './data-files.ts';
 import { hasEnded, type RedisInstance, statOf } from './instance.ts';
@@ -38,12 +41,18 @@ export async function startServer(
   writesAof: boolean,
   task: Task,
 ): Promise<void> {
-  const { run, settings, agent } = instance;
+  const { run, settings, agent, invocation } = instance;
   await stopServer(instance, 0, task);
-  const text = configurationText(settings, writesAof);
+  const configuration = configurationIn(settings.configuration);
+  const configured = addressesIn(configuration.get('bind'));
+  const added = addedAddresses(configured, await neededAddresses(invocation));
+  const bindable = await bindableAmong([...added, ...configured], invocation, task);
+  // The hyphen lets the server start after a hand-back too, when the host may lack a virtual address.
+  const optional = added.filter((one) => bindable.includes(one)).map((one) => `-${one}`);
+  const text = configurationText(settings, writesAof, optional);
   await using errors = await open(run.pathOf('errors'), 'w');
   task.signal.throwIfAborted();
-  const words = hasOwnLog(configurationIn(settings.configuration))
+  const words = hasOwnLog(configuration)
     ? [LAUNCH, settings.program]
     : [FILTERED_LAUNCH, settings.program, FILTER];
   // With a socket as its input, bash would read the user's start file.

@@ -16,7 +16,7 @@ import {
   type StepResult,
   WRITTEN_BY,
 } from '../release/released-server.ts';
-import { quoted } from './configuration.ts';
+import { configurationIn, configuredAddresses, quoted } from './configuration.ts';
 import { loginSettings, typedPasswordOf } from './core/decided-settings.ts';
 import type { Info, ServerSettings } from './core/snapshot.ts';
 import { whyOtherPassword } from './filed-users.ts';
@@ -80,9 +80,11 @@ export class RedisRelease implements ReleasedServer {
       );
     const lockOut = whyOtherPassword(main, this.#settings);
     if (lockOut !== undefined) throw refused(lockOut);
-    // koi adds this address to a list that lacks loopback. Root may write the list into its own files.
-    const bind = /^[\w.:* -]+ 127\.0\.0\.1$/.exec(config?.get('bind') ?? '')?.[0];
-    return { ...found, settings: bind ? { bind } : {} };
+    // koi may have added addresses. Root may write the list into its own files.
+    const bind = /^[\w.:* -]+$/.exec(config?.get('bind') ?? '')?.[0];
+    const isOwn =
+      bind === undefined || bind === configuredAddresses(configurationIn(main)).join(' ');
+    return { ...found, settings: isOwn ? {} : { bind } };
   }
 
   /**

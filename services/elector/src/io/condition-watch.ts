@@ -5,7 +5,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { isFull } from '@koi/lib/base/full-file-system';
 import { type Clock, type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
-import { HTTP_DEFAULT } from '@koi/lib/config/config';
+import { HTTP_DEFAULT, lacksReceiver, type Notify } from '@koi/lib/config/config';
 import { isLoopback } from '@koi/lib/config/config-address';
 import type { Deliveries, HostCondition, HttpReach } from '../core/facts/host-condition.ts';
 import type { Input } from '../core/facts/input.ts';
@@ -71,6 +71,10 @@ export class ConditionWatch {
 
   noteLinkFaults(linkFaults: HostCondition['linkFaults']): void {
     this.#note({ linkFaults });
+  }
+
+  noteReceivers(notify: Notify | undefined): void {
+    this.#note({ lacksReceiver: lacksReceiver(notify) || undefined });
   }
 
   noteStopping(): void {

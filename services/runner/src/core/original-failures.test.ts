@@ -96,21 +96,23 @@ const failures: readonly Row[] = [
 
 const recovery: readonly Row[] = [
   {
-    row: 'auto-recovery by default: after 10 s each time, up to 120 times, reset after 30 min',
+    row: 'auto-recovery by default: after 10 s 120 times and then once a minute, reset after 30 min',
     holds: (t) => {
       const { attempts, delay, factor, reset } = DEFAULTS.recovery;
-      t.deepEqual([attempts, delay, factor, reset], [120, 10_000, 1, 1_800_000]);
-      const holds = holdsOf(recovering({}), 121);
+      t.deepEqual([attempts, delay, factor, reset], [undefined, 10_000, 1, 1_800_000]);
+      const holds = holdsOf(recovering({}), 200);
       t.deepEqual(new Set(holds.slice(0, 120)), new Set([10_000]));
-      t.is(holds[120], Number.POSITIVE_INFINITY);
+      t.deepEqual(new Set(holds.slice(120)), new Set([60_000]));
+      t.is(holdsOf(recovering({ factor: 8 }), 5).at(-1), 60_000);
+      t.is(holdsOf(recovering({ attempts: 120 }), 121).at(-1), Number.POSITIVE_INFINITY);
     },
   },
   {
     row: 'auto-recovery: the delay grows by the factor with each failure',
     holds: (t) => {
       const growing = [10_000, 20_000, 40_000, 80_000];
-      t.deepEqual(holdsOf(recovering({ factor: 2 }), 4), growing);
-      t.deepEqual(holdsOf(recovering({ factor: 8 }), 3), [10_000, 80_000, 640_000]);
+      t.deepEqual(holdsOf(recovering({ attempts: 120, factor: 2 }), 4), growing);
+      t.deepEqual(holdsOf(recovering({ attempts: 120, factor: 8 }), 3), [10_000, 80_000, 640_000]);
     },
   },
   {

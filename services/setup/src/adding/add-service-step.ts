@@ -12,7 +12,9 @@ import { proposalHere } from '../application/own-proposal.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { installPackages } from '../own-host/package-installer.ts';
 import { tryPort } from '../own-host/port-trial.ts';
+import { FROM_INPUT } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
+import { installRsync } from './files-inventory.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
 import {
@@ -24,6 +26,18 @@ import {
 import { stopCluster } from './server-stop.ts';
 import { checkService, placeService } from './service-placing.ts';
 import { takeTimer } from './timer-takeover.ts';
+
+/** Drops the slots with which this host's PostgreSQL servers keep WAL for another host. */
+async function dropSlotsOf(host: string, services: string): Promise<void> {
+  for (const { written } of (await catalogOf(services, 'postgresql')).services) {
+    if (written['agent'] !== 'postgresql') continue;
+    await askInventory({
+      step: 'forget-host',
+      service: await pooledDatabase(services, written),
+      host,
+    });
+  }
+}
 
 /** Carries out the request on this host. Returns the text to print for the caller, or undefined if there is none. */
 async function serve(session: CommandRun, request: AddingRequest): Promise<string | undefined> {
@@ -40,6 +54,10 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       });
     case 'install':
       return void (await installPackages(request.packages, request.version));
+    case 'install-rsync':
+      return void (await installRsync());
+    case 'forget-host':
+      return void (await dropSlotsOf(request.name, services));
     case 'create-cluster': {
       const { cluster, port } = request;
       if (existsSync(`/etc/postgresql/${cluster}/postgresql.conf`)) return undefined;
@@ -60,8 +78,6 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       const { password } = await askInventory({ step: 'secrets', service });
       return void (await makePassword(file, agent, password));
     }
-    case 'open-redis':
-      return await configureServer(await draftedService(services, 'redis', request.settings));
     case 'pack-logins': {
       const service = await pooledDatabase(services, request.database);
       return JSON.stringify((await askInventory({ step: 'secrets', service })).logins);
@@ -98,7 +114,8 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
 }
 
 /** Runs the hidden command `add-service-step`: carries out one JSON request on this host, and prints its answer. */
-export const run: Run = async (session, [json = '']) => {
+export const run: Run = async (session, [argument = '']) => {
+  const json = argument === FROM_INPUT ? await text(process.stdin) : argument;
   const request = parseMessage(AddingRequest, json, 'the request', misused);
   // Continue if the terminal closes: an interrupted package manager leaves more work than one that finishes.
   outlastTerminal();

@@ -11,6 +11,7 @@ import type { SurveyOptions } from '../hosts/cluster-survey.ts';
 import { outagesOfMaster } from '../hosts/service-outages.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
+import { acceptRisks } from './accepted-risks.ts';
 import { addingInterpreter } from './adding-interpreter.ts';
 import { type AddingPlan, planService, whyNoFailover } from './adding-plan.ts';
 import { type AddingSurvey, canBeMaster, groupOf, surveyForService } from './adding-survey.ts';
@@ -225,7 +226,9 @@ function withoutSizes(text: string): string {
 export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
   return async (session, [agent = '', ...words], options) => {
     const { name, group, priority, keepConfig = false, dryRun } = options;
-    const wishes = splitByUnit({ agent, words, name, group, priority });
+    // Every user of this machine can read a command line, and a check may contain a secret.
+    if (words.some((word) => word.startsWith('status.'))) process.title = 'koi-setup add-service';
+    let wishes = splitByUnit({ agent, words, name, group, priority });
     const interpreter = addingInterpreter(executor, options.timeout);
     const take = (steps: readonly AddingStep[]) => takeSteps(session, interpreter, steps, options);
     const trial: Trial = async (steps, obstacles) => {
@@ -251,6 +254,11 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
       const plan = joinPlans(
         await forAll(seen, (one) => planRound(executor, one, keepConfig, trial)),
       );
+      if (plan.risks !== undefined && plan.risks.length > 0) {
+        const accepted = await acceptRisks(session, plan.risks, !dryRun && !options.yes);
+        wishes = splitByUnit({ agent, words: [...words, ...accepted], name, group, priority });
+        continue;
+      }
       const futile = plan.preparation.find(({ title }) => alreadyShown.has(title));
       if (futile !== undefined)
         throw refused(

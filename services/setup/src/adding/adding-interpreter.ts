@@ -28,8 +28,13 @@ const IDLE_MAX: Duration = 300_000;
 /** Returns the shell command of an action, as --dry-run prints it. */
 function commandOf(action: AddingAction): string {
   switch (action.kind) {
-    case 'request':
-      return requestLine(requestOf(action));
+    case 'request': {
+      const request = requestOf(action);
+      const line = requestLine(request);
+      return request.input === undefined
+        ? line
+        : `${line} <REQUEST # left out, because a check may contain a secret`;
+    }
     case 'volume':
       return requestLine(volumeRequest(action));
     case 'pipe':

@@ -13,6 +13,7 @@ import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { supportFor } from '../agent-support.ts';
 import type { NewStandby } from '../configuration/configuration-work.ts';
+import { requireLosslessStepDown } from '../hosts/host-readiness.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { agentStagingDirectory } from '../own-host/staging.ts';
 import {
@@ -23,9 +24,9 @@ import {
   passwordFilesOf,
 } from './adding-survey.ts';
 import { failureOn } from './adding-waits.ts';
-import { type AddingStep, type FirstPrimary, requestStep } from './adding-work.ts';
+import { type AddingStep, type AddingWait, type FirstPrimary, requestStep } from './adding-work.ts';
 import { applicationRemarks } from './application-defaults.ts';
-import { secretsInText } from './check-privacy.ts';
+import { secretsInText, textWithoutChecks } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import type { Obstacles } from './obstacles.ts';
 import { withSameKey } from './same-draft.ts';
@@ -38,7 +39,7 @@ import {
   type Situation,
   type Target,
 } from './service-recipe.ts';
-import { storageRemarks } from './storage-remarks.ts';
+import { requireFence, storageRemarks } from './storage-remarks.ts';
 
 /** A copy may take days. The wait ends much earlier if nothing happens. */
 const COPY_MAX: Duration = 7 * 86_400_000;
@@ -50,7 +51,8 @@ const ELECTORS_MIN = 3;
 /** Steps in stages. Services that are added together have the same stages. */
 type Stages = readonly (readonly AddingStep[])[];
 
-export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice' | 'losses' | 'database'> {
+export interface AddingPlan
+  extends Pick<Recipe, 'connection' | 'advice' | 'losses' | 'risks' | 'database'> {
   readonly remarks: readonly string[];
   /** Steps that install or create what is missing. Afterwards the hosts are surveyed again, and the plan may change. */
   readonly preparation: readonly AddingStep[];
@@ -217,7 +219,7 @@ function standbysOf(work: PlanContext, keepsFiles: boolean): AddingPlan['standby
       primary: first,
       standby,
       service: draft.name,
-      serviceText: service.text,
+      serviceText: textWithoutChecks(service.text),
       keepsFiles: keepsFiles || keepers.includes(standby),
     }));
 }
@@ -225,7 +227,7 @@ function standbysOf(work: PlanContext, keepsFiles: boolean): AddingPlan['standby
 /** Returns the first host if koi will restart its server with existing data, otherwise undefined. */
 function restartedOf({ recipe, first, draft, service }: PlanContext): FirstPrimary | undefined {
   if (!recipe.database?.keepers.includes(first)) return undefined;
-  return { primary: first, service: draft.name, serviceText: service.text };
+  return { primary: first, service: draft.name, serviceText: textWithoutChecks(service.text) };
 }
 
 /** Returns the unconfigured hosts of `Recipe.blank`, each with the host whose configuration it gets. */
@@ -235,7 +237,12 @@ function blankHostsOf(
 ): readonly NewStandby[] {
   if (recipe.blank === undefined) return [];
   const { source: primary, hosts } = recipe.blank;
-  const about = { primary, service: draft.name, serviceText: service.text, keepsFiles };
+  const about = {
+    primary,
+    service: draft.name,
+    serviceText: textWithoutChecks(service.text),
+    keepsFiles,
+  };
   return hosts.map((standby) => ({ ...about, standby }));
 }
 
@@ -312,6 +319,24 @@ export function whyNoFailover({ targets, draft, cluster }: AddingSurvey): string
   return eligible.length < 2 ? 'there is no second host that could take over' : undefined;
 }
 
+/** Returns the steps that restart the group's databases, once all hosts know of the new address. */
+function restartSteps(
+  { via, draft }: PlanContext,
+  wait: Omit<AddingWait, 'kind'>,
+): readonly AddingStep[] {
+  const { name, group } = draft;
+  return [
+    { ...wait, kind: 'await-restartable', title: `waits until all hosts have loaded ${name}` },
+    {
+      kind: 'restart-all',
+      host: via,
+      group,
+      title: 'restarts the servers one at a time, so that they listen on the address',
+      leaves: `clients are refused at the address until you run \`koi-admin restart${groupOption(group)}\``,
+    },
+  ];
+}
+
 /**
  * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. They may
  * begin with a switchover of the whole group to the first host. In maintenance they only install the service.
@@ -376,7 +401,7 @@ function liveSteps(work: PlanContext): Stages {
   ];
   return [
     ...(isDemoted ? resumption : beginning),
-    closing,
+    [...closing, ...(work.recipe.restartsGroup ? restartSteps(work, wait) : [])],
     [
       {
         ...wait,
@@ -424,6 +449,9 @@ export function planService(
     service: { path: pathOf(draft), text: serviceTextOf(draft, settings) },
   };
   obstacles.try(() => requireStart(work));
+  if (newcomers.length > 0) obstacles.try(() => requireFence(seen));
+  if (recipe.restartsGroup)
+    obstacles.try(() => requireLosslessStepDown(seen.cluster, first.name, draft.group));
   const standbys = standbysOf(work, keepsFiles);
   const configure = (standby: NewStandby): AddingStep => {
     const [to, from] = [standby.standby.name, standby.primary.name];

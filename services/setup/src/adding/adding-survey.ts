@@ -279,6 +279,9 @@ export async function surveyForService(
     targets,
     ...(await listenersFor(executor, hosts, draft)),
     ...mastersAmong(targets, cluster, draft),
+    awaitsRestart: (groupOf(cluster, draft.group)?.runners ?? []).some(({ services }) =>
+      services.some(({ pendingRestart }) => pendingRestart !== ''),
+    ),
     volume: await surveyVolume(executor, targets, cluster, draft),
     maintenance: cluster.maintenance,
     isDryRun: options.dryRun === true,

@@ -8,6 +8,7 @@ import type { Action, Executor } from '../hosts/host-work.ts';
 import type { StepOf } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import type { VolumeWork } from '../hosts/volume-request.ts';
+import { FROM_INPUT, secretsInText, withoutChecks } from './check-privacy.ts';
 
 type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind } & Fields>;
 
@@ -23,6 +24,7 @@ type SharedKind =
   | 'promote'
   | 'demote'
   | 'reconfigure'
+  | 'restart-all'
   | 'recover';
 
 export type AddingAction =
@@ -37,7 +39,7 @@ export type AddingAction =
 
 /** A wait for a state in the leader's view, which is fetched from `host`. `names`: the hosts that have the service. */
 export type AddingWait = Of<
-  'await-start' | 'await-promotion' | 'await-hosts' | 'await-ready',
+  'await-start' | 'await-promotion' | 'await-restartable' | 'await-hosts' | 'await-ready',
   { host: Host; service: string; group: string; names: Names }
 >;
 
@@ -50,15 +52,24 @@ export type AddingExecutor = Requester & Pick<Executor, 'act'>;
 
 /**
  * Builds the call of `add-service-step` for a request, under the host's lock. An installation has no time limit and
- * ignores Ctrl-C: an interrupted package manager leaves more work than one that finishes.
+ * ignores Ctrl-C: an interrupted package manager leaves more work than one that finishes. Every user of a host can read
+ * a command line, so a request with a secret goes to the standard input.
  */
 export function requestOf({ host, request: body }: HostRequest): Request {
+  const { credentials = [], values = [] } = 'text' in body ? secretsInText(body.text) : {};
+  if (credentials.length + values.length > 0)
+    return {
+      host,
+      command: ['add-service-step', FROM_INPUT],
+      input: JSON.stringify(body),
+      locks: true,
+    };
   return {
     host,
     command: ['add-service-step'],
-    body,
+    body: 'settings' in body ? { ...body, settings: withoutChecks(body.settings) } : body,
     locks: true,
-    ...(body.kind === 'install' && { limit: 'uncut' }),
+    ...(body.kind.startsWith('install') && { limit: 'uncut' }),
   };
 }
 

@@ -57,6 +57,15 @@ export function restartAdvice(edits: readonly string[], { group }: Draft): reado
   ];
 }
 
+/** Returns the agents of the group's services besides addresses, if all of them are databases. Otherwise none. */
+export function onlyDatabasesIn({ others, group, agent }: Draft): readonly string[] {
+  const neighbours = others
+    .filter((one) => one.group === group)
+    .map(({ written }) => `${written['agent']}`);
+  const agents = [agent.name, ...neighbours].filter((name) => !hasRole(name, 'address'));
+  return agents.every((name) => name in DATABASE_KINDS) ? agents : [];
+}
+
 /**
  * Throws if the address's check `has-listener` would fail on a host, since koi would never be READY. `address`: the
  * settings of that service. `isManaged`: koi runs the servers already.
@@ -64,18 +73,11 @@ export function restartAdvice(edits: readonly string[], { group }: Draft): reado
 export function requireListeners(
   listeners: readonly Listener[],
   address: Written,
-  { others, group, agent }: Draft,
+  draft: Draft,
   isManaged: boolean,
 ): void {
-  const neighbours = others
-    .filter((one) => one.group === group)
-    .map(({ written }) => `${written['agent']}`);
-  const agents = [agent.name, ...neighbours].filter((name) => !hasRole(name, 'address'));
-  if (
-    parseBoolean(`${address['foreign-listener']}`) ||
-    !agents.every((name) => name in DATABASE_KINDS)
-  )
-    return;
+  const agents = onlyDatabasesIn(draft);
+  if (parseBoolean(`${address['foreign-listener']}`) || agents.length === 0) return;
   const addresses = listIn(address, 'addresses').map(withoutPrefix);
   const mayAnswer = (one: Listener) =>
     hasHostName(one) || addresses.some((wanted) => listensOn(one, wanted));
@@ -89,7 +91,7 @@ export function requireListeners(
       ...listenAdviceFor(deaf.flat(), addresses),
     ].join('\n'),
     isManaged
-      ? `then run \`koi-admin restart${groupOption(group)}\` on one host, and run this command again`
+      ? `then run \`koi-admin restart${groupOption(draft.group)}\` on one host, and run this command again`
       : 'then run this command again, which restarts the servers',
     'if the address is meant for another program, add the setting foreign-listener=yes',
   );

@@ -1,10 +1,14 @@
 // The recipe for virtual addresses: it finds their interface, and refuses an address that a host has.
 
 import { BlockList, isIPv4 } from 'node:net';
+import { groupOption } from '@koi/lib/base/group-name';
+import { parseBoolean } from '@koi/lib/config/config-value';
 import { textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import {
+  type Listener,
   listenAdviceFor,
+  onlyDatabasesIn,
   requireListeners,
   restartAdvice,
   withoutPrefix,
@@ -91,6 +95,22 @@ function requireSingleAddresses(networks: readonly string[]): void {
     );
 }
 
+/** Throws if a standby's server could not listen on the addresses, which its host does not have. */
+function requireNonlocalBind(
+  { name, inventory }: Target,
+  addresses: readonly string[],
+  { kind }: Listener,
+): void {
+  const needed = addresses.map((one) => `net.${isIPv4(one) ? 'ipv4' : 'ipv6'}.ip_nonlocal_bind`);
+  const locked = inventory.lockedSysctls?.find((sysctl) => needed.includes(sysctl));
+  if (locked !== undefined)
+    throw refused(
+      `${kind.title} could not listen on the address, because koi cannot set the sysctl ${locked} on ${name}`,
+      'set it to 1 from outside the container',
+      `or set \`${kind.allAddresses}\` on all hosts and run \`koi-admin restart\``,
+    );
+}
+
 /**
  * Returns the part of the `add-service` plan that is specific to a virtual address: its interface, packages and advice.
  * Records obstacles, such as an address that a host already has.
@@ -119,11 +139,37 @@ export function addressRecipe(situation: Situation, obstacles: Obstacles): Recip
         host,
       );
   }
+  // koi adds the address to a local server's own, but only at that server's start.
+  const isForeign = parseBoolean(textIn(settings, 'foreign-listener')) === true;
+  const local = listeners.find(({ server }) => server.isLocalOnly && !isForeign);
+  if (local !== undefined && onlyDatabasesIn(draft).length > 0)
+    for (const host of newcomers)
+      obstacles.try(() => requireNonlocalBind(host, addresses, local), host);
+  const needsRestart = local !== undefined && (newcomers.length > 0 || situation.awaitsRestart);
+  const restartsGroup = needsRestart && onlyDatabasesIn(draft).length > 0 && !situation.maintenance;
+  const restart = `koi-admin restart${groupOption(draft.group)}`;
   return {
+    restartsGroup,
     found: { interface: name },
     preparation: newcomers.flatMap((host) => installSteps(host)),
-    remarks: unasked,
-    advice: restartAdvice(listenAdviceFor(listeners, addresses), draft),
+    remarks: [
+      ...unasked,
+      ...(restartsGroup
+        ? [
+            `${local.kind.title} has to restart to listen on the address. ` +
+              'That takes one switchover, which disconnects its clients',
+          ]
+        : []),
+    ],
+    advice: [
+      ...(needsRestart && !restartsGroup
+        ? [
+            `${local.kind.title} will listen on the address after its next restart. ` +
+              `If its clients need that, run \`${restart}\`.`,
+          ]
+        : []),
+      ...restartAdvice(listenAdviceFor(listeners, addresses), draft),
+    ],
     connection: addresses.join(', '),
   };
 }

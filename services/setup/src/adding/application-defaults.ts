@@ -27,14 +27,16 @@ function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
 
 /**
  * Returns the draft with defaults for `failed.restarts` and `failed.failover` if it is a new timer, or a new
- * application next to a database.
+ * application next to a database. Any other new unit gets the restarts, since an upgrade of its package stops it.
  */
 export function withFailureKeys(draft: Draft): Draft {
   const { agent, settings, existing } = draft;
   if (existing !== undefined) return draft;
   const { own, applications } = rolesWith(draft);
-  if (!hasRole(agent.name, 'job') && !applications.includes(own)) return draft;
-  return { ...draft, settings: { ...settings, failed: { ...USUAL_KEYS, ...failedIn(settings) } } };
+  const isContained = hasRole(agent.name, 'job') || applications.includes(own);
+  if (!isContained && agent.name !== 'systemd-unit') return draft;
+  const usual = isContained ? USUAL_KEYS : { restarts: USUAL_KEYS.restarts };
+  return { ...draft, settings: { ...settings, failed: { ...usual, ...failedIn(settings) } } };
 }
 
 /** Returns a sentence on what a failure of the application means for the databases. */

@@ -1,7 +1,28 @@
-// K1: finds the secrets in the checks of a new service, so that koi protects its file, and hides them in the plan.
+// K1: finds the secrets in the checks of a new service, so that koi protects its file, and keeps them out of the plan
+// and of command lines.
 import { type CheckSecrets, secretsOfChecks } from '@koi/lib/services/check-secrets';
+import type { Written } from '@koi/lib/services/host-inventory';
 import { checkSetting } from '@koi/lib/settings/check-setting';
 import { parseDocument } from 'yaml';
+
+/** The argument with which `add-service-step` reads its request from the standard input. */
+export const FROM_INPUT = '-';
+
+/** Returns a service's settings without its checks, for a step that does not need them. */
+export function withoutChecks({ status: _, ...settings }: Written): Written {
+  return settings;
+}
+
+/** The same for the text of a koi-service.yaml. */
+export function textWithoutChecks(text: string): string {
+  const document = parseDocument(text, { schema: 'failsafe' });
+  const checks = [
+    ['status', 'master'],
+    ['status', 'standby'],
+  ].filter((path) => document.hasIn(path));
+  for (const path of checks) document.deleteIn(path);
+  return checks.length === 0 ? text : document.toString();
+}
 
 /**
  * Returns the secrets of the checks in the text of a koi-service.yaml. All of an invalid check is treated as secret.

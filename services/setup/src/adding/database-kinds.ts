@@ -55,8 +55,6 @@ export interface DatabaseKind {
   readonly sharesPassword?: boolean;
   /** The configuration line that makes the server listen on all addresses. */
   readonly allAddresses: string;
-  /** The step that writes `allAddresses`, if the agent does not itself open a loopback-only server to the network. */
-  readonly opening?: 'open-redis';
   /** The file that admits clients. */
   readonly accessFile?: string;
   /** Its clients find the primary among the hosts, and need no virtual address. */
@@ -162,7 +160,6 @@ export const DATABASE_KINDS: Readonly<
     dataNames: ['dump.rdb', 'appendonly.aof', 'appendonlydir'],
     sharesPassword: true,
     allAddresses: 'bind * -::*',
-    opening: 'open-redis',
     connection: ({ address, port }) => `redis://${inUrl(address, port)}`,
   },
 };

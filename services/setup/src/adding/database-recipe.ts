@@ -7,8 +7,8 @@ import { listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { leavesClusterOpen, oldestMain } from '@koi/lib/settings/usual-cluster';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { startRemarks } from '../configuration/start-remarks.ts';
+import { openRisks } from './accepted-risks.ts';
 import { canBeMaster } from './adding-survey.ts';
-import { type AddingStep, requestStep } from './adding-work.ts';
 import {
   type Listener,
   listenAdviceFor,
@@ -155,9 +155,8 @@ function remarksOn(goal: WantedServer, others: readonly Target[]): readonly stri
       ? `${title} restarts once, under koi's control, and clients are disconnected for a few seconds`
       : `koi starts ${title} on that host`,
     server.isLocalOnly &&
-      kind.accessFile &&
-      'it listens on localhost only, but will also listen on the network: ' +
-        `${kind.accessFile} controls who can connect`,
+      `it listens on localhost only, and will also listen on ${first.address || "the host's address"} ` +
+        "and on the group's virtual addresses, but nowhere else",
     server.archives &&
       'it archives its WAL: every host must be able to reach that archive, ' +
         'or its disk will fill up after it takes over',
@@ -176,24 +175,6 @@ function isLatecomer(host: Target, goal: WantedServer): boolean {
   const server = serverOn(host, goal);
   if (!goal.kind.asksItsPrimary || server?.data !== 'standby') return false;
   return server.isParked === true || goal.model?.isRunning === false;
-}
-
-/** Returns the steps that make loopback-only servers listen on the network, if their agent does not do that. */
-function openingSteps(
-  goal: WantedServer,
-  newcomers: readonly Target[],
-  settings: Written,
-): AddingStep[] {
-  const { opening } = goal.kind;
-  if (opening === undefined) return [];
-  // A new standby may get the primary's `bind`.
-  const isClosed = (host: Target) => serverOn(host, goal)?.isLocalOnly !== false;
-  return newcomers
-    .filter((host) => isClosed(host) || isClosed(goal.first))
-    .map((host) => {
-      const title = `configures ${goal.kind.title} on ${host.name} to listen on the network from its next start`;
-      return requestStep(host, { kind: opening, settings }, title);
-    });
 }
 
 /**
@@ -318,7 +299,7 @@ export function databaseRecipe(
     remarks: [...remarks, ...warnings],
     losses: newcomers.flatMap((host) => lossesOn(host, goal, situation.targets)),
     preparation: preparations.flatMap((steps) => steps ?? []),
-    configuration: openingSteps(goal, newcomers, { ...found, ...draft.settings }),
+    risks: openRisks(serverOn(first, goal)?.risks ?? [], draft),
     database: {
       port,
       keepers: newcomers.filter((host) => keepsData(host, goal)),

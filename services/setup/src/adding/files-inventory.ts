@@ -4,12 +4,28 @@ import { dirname } from 'node:path';
 import { rawOf } from '@koi/lib/base/raw-path';
 import type { Config } from '@koi/lib/config/config';
 import { tidyPath } from '@koi/lib/services/file-directories';
-import { NEEDS_CERTIFICATES, objectionByConfig } from '@koi/lib/services/files-rules';
+import {
+  NEEDS_CERTIFICATES,
+  objectionByConfig,
+  objectionToRsync,
+} from '@koi/lib/services/files-rules';
 import { type AgentInventory, listIn, type Written } from '@koi/lib/services/host-inventory';
+import { refused } from '@koi/lib/terminal/command-failure';
 import { tryProgram } from '../own-host/local-programs.ts';
+import { installerHere, installPackages } from '../own-host/package-installer.ts';
 import { sizeOf } from '../own-host/user-files.ts';
 
-const OLDEST_RSYNC = '3.2.5';
+function rsyncFault(): string | undefined {
+  return objectionToRsync(tryProgram(['rsync', '--version']).out);
+}
+
+/** Installs or upgrades rsync, unless koi can use the present one. Throws if the distribution's is too old as well. */
+export async function installRsync(): Promise<void> {
+  if (rsyncFault() !== undefined && installerHere() !== undefined)
+    await installPackages(['rsync'], '');
+  const fault = rsyncFault();
+  if (fault !== undefined) throw refused(fault);
+}
 
 function objectionToPlace(path: string): string | undefined {
   const present = [path, dirname(path)].find((one) => existsSync(one));
@@ -33,13 +49,9 @@ export function filesInventory(settings: Written, config: Config): AgentInventor
     const objection = objectionByConfig(path, config) ?? objectionToPlace(path);
     if (objection !== undefined) return { obstacle: `${path} ${objection}` };
   }
-  const version = /version v?(\d+\.\d+\.\d+)/.exec(tryProgram(['rsync', '--version']).out)?.[1];
-  if (version !== undefined && version.localeCompare(OLDEST_RSYNC, 'en', { numeric: true }) < 0)
-    return {
-      obstacle: `rsync ${version} is too old: install ${OLDEST_RSYNC} or later, for example in /usr/local/bin`,
-    };
   return {
     directories: {
+      lacksRsync: rsyncFault() !== undefined,
       missing: paths.filter((path) => !existsSync(path)),
       ...sizeOf(...paths.map(rawOf)),
     },

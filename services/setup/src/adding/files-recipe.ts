@@ -3,6 +3,7 @@ import { formatBytes } from '@koi/lib/base/byte-size';
 import { orderWarning } from '@koi/lib/services/files-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { countOfFiles } from '../hosts/files-services.ts';
+import { type AddingStep, requestStep } from './adding-work.ts';
 import { type Draft, withAgent } from './service-draft.ts';
 import {
   installSteps,
@@ -86,6 +87,12 @@ function choosePort({ draft: { agent, settings, others, existing }, targets }: S
   return port;
 }
 
+function rsyncSteps(host: Target): readonly AddingStep[] {
+  const missing = installSteps(host);
+  if (missing.length > 0 || !host.inventory.directories?.lacksRsync) return missing;
+  return [requestStep(host, { kind: 'install-rsync' }, `upgrades rsync on ${host.name}`)];
+}
+
 /** Returns the part of the `add-service` plan that is specific to directories. */
 export function filesRecipe(situation: Situation): Recipe {
   const { draft } = situation;
@@ -108,7 +115,7 @@ export function filesRecipe(situation: Situation): Recipe {
       ),
       ...applicationsOf(draft).flatMap((one) => orderWarning(draft, one) ?? []),
     ],
-    preparation: newcomers.flatMap((host) => installSteps(host)),
+    preparation: newcomers.flatMap(rsyncSteps),
     tried: newcomers,
     advice:
       filled.length === 0

@@ -1,11 +1,18 @@
 // Finds what this host has for a new service of the agents `virtual-ip`, `command` and `ocf`.
-import { existsSync, readdirSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
+import { unless } from '@koi/lib/base/files';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { type AgentInventory, listIn, textIn } from '@koi/lib/services/host-inventory';
 import { accountOf, findProgram } from '../own-host/local-programs.ts';
 import { providerObstacle } from './provider-inventory.ts';
+
+function isLocked(sysctl: string): boolean {
+  const file = `/proc/sys/${sysctl.replaceAll('.', '/')}`;
+  const isWritable = unless(['EROFS', 'EACCES'], () => accessSync(file, constants.W_OK) ?? true);
+  return !isWritable && readFileSync(file, 'utf8').trim() === '0';
+}
 
 /** Returns this host's network interfaces, and why it could not run the provider's program. */
 export function addressFindings({ settings }: InventoryQuestion): AgentInventory {
@@ -16,6 +23,10 @@ export function addressFindings({ settings }: InventoryQuestion): AgentInventory
   const networksOf = (name: string) => addresses[name]?.flatMap(({ cidr }) => cidr ?? []) ?? [];
   return {
     obstacle: providerObstacle(textIn(settings, 'provider')),
+    lockedSysctls: ['ipv4', 'ipv6']
+      .filter((family) => existsSync(`/proc/sys/net/${family}`))
+      .map((family) => `net.${family}.ip_nonlocal_bind`)
+      .filter(isLocked),
     interfaces: Object.fromEntries([...names].map((name) => [name, networksOf(name)])),
   };
 }

@@ -81,12 +81,12 @@ export function askInventory(
 }
 
 /**
- * Has the agent's program write the first configuration of Redis or PgBouncer, and replaces the files that only root
+ * Has the agent's program write the first configuration of PgBouncer, and replaces the files that only root
  * can write. `logins`: PostgreSQL's users, for a pooler.
  */
 export async function configureServer(
   service: CopiedService,
-  logins: InventoryRequest['logins'] = [],
+  logins: InventoryRequest['logins'],
 ): Promise<undefined> {
   const { forRoot } = await askInventory({ step: 'configure', service, logins });
   for (const change of forRoot) await replaceAsRoot(change, service);

@@ -1,6 +1,6 @@
 // What a recipe gets and returns. A recipe is the part of the plan that depends on the agent.
 
-import type { Inventory, Written } from '@koi/lib/services/host-inventory';
+import type { Inventory, Risk, Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Member } from '../hosts/cluster-survey.ts';
 import type { VolumeFacts } from '../hosts/volume-request.ts';
@@ -47,6 +47,8 @@ export interface Situation {
   /** Only for a virtual address: the database servers of its group, and why others could not be asked. */
   readonly listeners: readonly Listener[];
   readonly unasked: readonly string[];
+  /** Whether a service of the group waits for a restart, as after an interrupted command. */
+  readonly awaitsRestart: boolean;
   /** Only for the agent `drbd`. */
   readonly volume?: VolumeSurvey | undefined;
   readonly maintenance: boolean;
@@ -63,6 +65,10 @@ export interface Recipe {
   readonly remarks?: readonly string[];
   /** The logins that stop working. The user has to confirm them. */
   readonly losses?: readonly string[];
+  /** The kinds of data that koi would destroy, and whose loss the settings do not accept yet. */
+  readonly risks?: readonly Risk[];
+  /** Whether the group's databases have to restart once the service runs. */
+  readonly restartsGroup?: boolean;
   /** Steps that install or create what is missing. Afterwards the hosts are surveyed again. */
   readonly preparation?: readonly AddingStep[];
   /** The steps that run before the checks. */

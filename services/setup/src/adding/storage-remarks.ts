@@ -1,8 +1,9 @@
-// Warns in `add-service` of storage that needs a fence, and of DRBD. The agent `ocf` reports the same facts to the
+// `add-service` refuses storage that lacks a fence, and warns of DRBD. The agent `ocf` reports the same facts to the
 // verdict once the service runs, and a test keeps the two alike.
 import type { Runner } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { DRBD_CHECK, describeDrbd, describeMissingFence } from '@koi/lib/protocol/shared-storage';
 import { listIn, textIn } from '@koi/lib/services/host-inventory';
+import { refused } from '@koi/lib/terminal/command-failure';
 import { workingWatchdog } from '../hosts/host-watchdogs.ts';
 import { type AddingSurvey, canBeMaster } from './adding-survey.ts';
 import type { Draft } from './service-draft.ts';
@@ -13,17 +14,19 @@ export const STORAGE_AGENTS: readonly string[] = [
   ...['iscsi', 'iSCSILogicalUnit', 'iSCSITarget', 'nvmet-namespace', 'exportfs', 'nfsserver'],
 ];
 
-/** Returns the warnings that follow from the new service's settings. */
-export function storageRemarks({ draft, targets, cluster }: AddingSurvey): readonly string[] {
+/** Throws if the new service has such storage, and a possible master has neither a watchdog nor a fence hook. */
+export function requireFence({ draft, targets, cluster }: AddingSurvey): void {
   const unfenced = targets
     .filter((host) => canBeMaster(host, draft) && host.config.runner.fence === undefined)
     .map(({ name }) => name)
     .filter((name) => workingWatchdog(cluster, name) === undefined);
-  const needsFence = STORAGE_AGENTS.includes(resourceType(draft)) && unfenced.length > 0;
-  return [
-    ...(needsFence ? [describeMissingFence(draft.name, unfenced)] : []),
-    ...(namesDrbd(draft) ? [describeDrbd(draft.name)] : []),
-  ].map((text) => `warning: ${text}`);
+  if (STORAGE_AGENTS.includes(resourceType(draft)) && unfenced.length > 0)
+    throw refused(describeMissingFence(draft.name, unfenced), 'then run the same command again');
+}
+
+/** Returns the warning of DRBD that follows from the new service's settings. */
+export function storageRemarks({ draft }: AddingSurvey): readonly string[] {
+  return namesDrbd(draft) ? [`warning: ${describeDrbd(draft.name)}`] : [];
 }
 
 /** Returns the warning of DRBD if only the running service reveals it, as with a device in `parameters-file`. */

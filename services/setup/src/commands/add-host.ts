@@ -1,14 +1,13 @@
 // `koi-setup add-host`: makes a host a working member of the cluster, whatever it has so far: nothing, no vote, another
 // address, or an old list.
 
-import { X509Certificate } from 'node:crypto';
-import { certifiedNames } from '@koi/lib/base/identity';
 import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import { hostOf } from '@koi/lib/config/config-address';
 import { namesUnits } from '@koi/lib/settings/setting-digests';
 import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { latestHolder, spreadAuthority } from '../hosts/authority-copies.ts';
 import { type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
 import { identityOf } from '../hosts/cluster-entrance.ts';
 import {
@@ -16,6 +15,7 @@ import {
   groupsIn,
   isHeard,
   isSameList,
+  keeperOf,
   type Member,
   requireLeaderView,
   requireReach,
@@ -36,7 +36,7 @@ import {
 } from '../hosts/elector-list.ts';
 import { filesServicesIn } from '../hosts/files-services.ts';
 import { copyFence, copyReceivers } from '../hosts/hook-copy.ts';
-import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
+import { LOST_AUTHORITY, mayVote, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { loginHints, readHost, type WrittenHost } from '../hosts/host-login.ts';
 import { newcomerWatchdog } from '../hosts/host-watchdogs.ts';
@@ -71,7 +71,7 @@ interface AddOptions extends SurveyOptions, JoiningOptions {
 
 /** The host that has the CA. */
 interface Authority {
-  readonly holder: Host;
+  readonly holder: ReachedHost;
   /** The certificate that it has made for the newcomer before. Empty: none. */
   readonly issued: string;
 }
@@ -175,6 +175,12 @@ function planAddition(
     ...(options.package === undefined ? [] : [installation(host, options.package)]),
     portTrial({ newcomers: [host], members: seen.members, list: wanted }),
     ...(authority === undefined ? [] : certify(host, authority, via.config.cluster)),
+    ...(authority === undefined
+      ? []
+      : spreadAuthority(authority.holder, [
+          ...seen.members.map((one) => keeperOf(one, via)),
+          host,
+        ])),
     ...(host.hasOtherTimes ? [writeTimes(host, spellTimes(via.config.timing))] : []),
     ...copyReceivers(host, seen),
     ...copyFence(host, seen, authority?.holder),
@@ -300,15 +306,6 @@ function inspectHost(
   return { ...host, isBlank, hasOtherTimes, votes: listed !== undefined, runsServices };
 }
 
-/** Whether the certificate has the role of an elector in this cluster. */
-function mayVote(certificate: string, cluster: string): boolean {
-  const { identities } = certifiedNames(
-    new X509Certificate(certificate).subjectAltName ?? '',
-    cluster,
-  );
-  return identities.some(({ role }) => role === 'elector');
-}
-
 /**
  * Returns the host with the CA, or undefined if the new host needs no certificate. Throws if it needs one and no host
  * has the CA.
@@ -327,14 +324,11 @@ async function findAuthority(
       'this cluster does not use certificates, so koi-setup cannot configure a new host',
       `copy koi.yaml to ${name}, change \`name\` in the copy, and run this command again`,
     );
-  const holder = [via, ...members, host].find((one) =>
-    shareAuthority(one.facts.authority, via.facts.trusted),
-  );
+  const holder = latestHolder([via, ...members, host], via.facts.trusted);
   if (holder === undefined) {
     throw refused(
       `none of the reachable hosts has the cluster's certificate authority (CA) in ${PKI}`,
-      'restore that directory from your backup. If you have none, ' +
-        'see "The CA is lost" in the manual, operation/certificates.md',
+      LOST_AUTHORITY,
     );
   }
   return { holder, issued: await executor.issued(holder, name) };
@@ -418,7 +412,7 @@ function copyServices(
   const install: Step = {
     kind: 'install-rsync',
     host,
-    title: `installs rsync on ${host.name} if it is missing`,
+    title: `installs rsync on ${host.name} if it is missing or outdated`,
   };
   return [
     ...(services.length === 0 ? [] : [write]),

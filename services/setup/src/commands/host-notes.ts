@@ -6,7 +6,7 @@ import { Failure } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import type { Member, ReachOptions } from '../hosts/cluster-entrance.ts';
 import { isHeard, survey } from '../hosts/cluster-survey.ts';
-import { UNWATCHED, unfinishedConfigs } from '../hosts/host-facts.ts';
+import { shareAuthority, UNWATCHED, unfinishedConfigs } from '../hosts/host-facts.ts';
 import { answerTo, type Requester } from '../hosts/host-request.ts';
 import { ANSWER_MAX } from '../hosts/shell-host.ts';
 import type { HostNotes } from './unfinished-commands.ts';
@@ -58,6 +58,7 @@ async function notesOn(executor: Requester, host: Member): Promise<HostNotes> {
     name,
     unfinished: facts.unfinished,
     rebootDue: facts.rebootDue,
+    hasAuthority: shareAuthority(facts.authority, facts.trusted),
     differs: config.runner.differs,
     isUnwatched: has(UNWATCHED),
     configs: unfinishedConfigs(facts),

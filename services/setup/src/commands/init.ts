@@ -1,7 +1,9 @@
 // `koi-setup init`: sets up a cluster over ssh. Steps that are already done have no effect.
+import { lacksReceiver } from '@koi/lib/config/config';
 import type { PresetName } from '@koi/lib/config/timing-rules';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { latestHolder, spreadAuthority } from '../hosts/authority-copies.ts';
 import { identityOf, optionFor } from '../hosts/cluster-entrance.ts';
 import { electorCountAdvice, writeTimes } from '../hosts/elector-list.ts';
 import { chooseTimes } from '../hosts/first-times.ts';
@@ -13,6 +15,13 @@ import { formatOf, installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
 import { logInToNewHost, nodeByLogin } from '../hosts/new-host.ts';
 import { portTrial } from '../hosts/open-ports.ts';
+import {
+  askReceiver,
+  readReceiver,
+  receiverSteps,
+  testSteps,
+  type WantedReceiver,
+} from '../hosts/receiver-setup.ts';
 import { remark, type StepOptions, takeSteps } from '../hosts/setup-steps.ts';
 import { type Host, requireUser } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
@@ -21,6 +30,7 @@ import { requireName, type WantedNode } from '../pki/node-address.ts';
 
 interface InitOptions extends StepOptions {
   readonly cluster?: string;
+  readonly notify?: string;
   readonly package?: string;
   readonly times?: PresetName;
   readonly user?: string;
@@ -54,6 +64,7 @@ export async function init(
   if (options.cluster !== undefined) requireName(options.cluster);
   if (options.package !== undefined) formatOf(options.package);
   requireUser(options.user);
+  const given = options.notify === undefined ? undefined : readReceiver(options.notify);
   const hosts: Founder[] = [];
   // One after the other, because ssh may ask about each host's key.
   for (const one of wanted) {
@@ -67,19 +78,21 @@ export async function init(
   for (const host of hosts) requireNoOtherCluster(host, first);
   for (const host of hosts) requireFit(host, first);
   const nodes = await Promise.all(hosts.map((host) => nodeOf(executor, host, first)));
-  const { preset, advice } = await chooseTimes(executor, session, hosts, options);
+  const { preset, advice } = await chooseTimes(executor, hosts, options);
   const timesAdvice = advice === undefined ? [] : [remark(advice)];
+  // The other hosts get a copy of the first one's koi.yaml.
+  const isOpen = lacksReceiver(first.facts.config?.notify);
+  const receiver = given ?? (isOpen && !options.dryRun ? await askReceiver(session) : undefined);
+  const test = receiver === undefined ? [] : testSteps(first, receiver);
   const take = (steps: readonly Step[]) =>
     takeSteps(session, interpreterOn(executor), steps, options);
-  await take(stepsFor(hosts, first, nodes, preset, options));
-  if (options.dryRun) return await take(timesAdvice);
+  await take(stepsFor(hosts, first, nodes, { preset, receiver }, options));
+  if (options.dryRun) return await take([...test, ...timesAdvice]);
   const option = await remember(executor, session, hosts, first);
   return await take([
     ...electorCountAdvice(nodes),
     ...timesAdvice,
-    remark(
-      `keep a backup of ${PKI} on ${first.name}, and keep it safe: its keys can be used to impersonate any host`,
-    ),
+    ...test,
     remark(
       `next: run \`koi-setup add-service postgresql${option}\`, or name another agent. ` +
         `To see the cluster, run \`koi-setup status${option}\``,
@@ -140,7 +153,7 @@ function stepsFor(
   hosts: readonly Founder[],
   first: Founder,
   nodes: readonly WantedNode[],
-  preset: PresetName | undefined,
+  { preset, receiver }: { preset: PresetName | undefined; receiver: WantedReceiver | undefined },
   { cluster, package: file }: InitOptions,
 ): readonly Step[] {
   // The other hosts get the times with their first koi.yaml.
@@ -167,6 +180,11 @@ function stepsFor(
             : `copies the certificate and koi.yaml to ${host.name}`,
       }),
     ),
+    ...spreadAuthority(
+      latestHolder(hosts, first.facts.authority) ?? first,
+      hosts.map((host) => ({ ...host, votes: true, runsServices: !host.isWitness })),
+    ),
+    ...(receiver === undefined ? [] : receiverSteps(hosts, receiver)),
     portTrial({ newcomers: hosts, members: [] }),
     ...hosts.map(
       (host): Step => ({

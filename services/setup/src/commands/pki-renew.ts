@@ -7,6 +7,7 @@ import {
   authorityOf,
   type CertifiedNode,
   expiryDateOf,
+  extendAuthority,
   nodeOf,
   type Pki,
   readPki,
@@ -50,12 +51,18 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
       'create one with `koi-setup pki issue NAME`',
     );
   }
-  for (const node of nodes) await renewNode(pki, node, newKey, now);
+  // Everybody needs a new bundle after that, so it is done only if everybody gets one.
+  const signing = names.length === 0 ? await extendAuthority(pki, now) : pki;
+  for (const node of nodes) await renewNode(signing, node, newKey, now);
   const renewed = readPki(place.directory);
   const made = nodes.map(({ name }) => {
     const until = expiryDateOf(nodeOf(renewed, name));
     return `created a new certificate${newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
   });
+  if (signing !== pki)
+    made.unshift(
+      `renewed the CA with its present key, valid until ${expiryDateOf(signing.authorities[0])}`,
+    );
   const next = [await copies(place, nodes)];
   if (pki.authorities.length > 1) next.push(stepToRetirement(place, olderNames(renewed)));
   return { made, next };

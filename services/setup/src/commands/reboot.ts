@@ -16,7 +16,7 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
-import { requireRestartable } from '../hosts/host-readiness.ts';
+import { requireLosslessStepDown, requireRestartable } from '../hosts/host-readiness.ts';
 import type { RebootMark, Step } from '../hosts/host-work.ts';
 import { isDispensable, isPaused, replicaStates } from '../hosts/replica-hosts.ts';
 import { remark } from '../hosts/setup-steps.ts';
@@ -127,7 +127,10 @@ function requireSafe(
       `run \`systemctl enable koi-${unit}\` on that host`,
     );
   }
-  for (const { name } of due) requireRestartable(cluster, name);
+  for (const { name } of due) {
+    requireRestartable(cluster, name);
+    requireLosslessStepDown(cluster, name);
+  }
 }
 
 /**

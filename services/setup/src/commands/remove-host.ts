@@ -1,8 +1,10 @@
 // `koi-setup remove-host`: takes a host out of the cluster, or only its vote. The host may be dead.
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { hasAgent } from '@koi/lib/settings/setting-digests';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { latestHolder, spreadAuthority } from '../hosts/authority-copies.ts';
 import { type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
 import {
   forgetHosts,
@@ -10,6 +12,7 @@ import {
   hostNamed,
   isHeard,
   isSameList,
+  keeperOf,
   type Member,
   requireLeaderView,
   requireReach,
@@ -27,6 +30,7 @@ import {
 import { asideWarnings } from '../hosts/files-services.ts';
 import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
+import { requireLosslessStepDown } from '../hosts/host-readiness.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { overSsh, words } from '../hosts/shell-host.ts';
@@ -136,7 +140,7 @@ function planRemoval(
     ...(changesList ? [] : [noteChange(seen.via, note)]),
     ...(voteOnly
       ? []
-      : [...moveAuthority(name, leaving, seen), ...retireRunner(name, leaving, seen)]),
+      : [...keepAuthority(name, leaving, seen), ...retireRunner(name, leaving, seen)]),
     ...(changesList ? changeList(seen, { wanted, note, subject }) : []),
     ...(leaving === undefined ? [] : [dismiss(leaving, voteOnly)]),
     ...(changesList ? [endMaintenance(seen, note)] : []),
@@ -164,25 +168,22 @@ async function forgottenHost(
     : undefined;
 }
 
-/**
- * Returns the step that moves the CA to `via` if only the leaving host has it, or a remark if no host that answers has
- * it.
- */
-function moveAuthority(
+/** Returns the steps that keep the CA on enough of the remaining hosts, or a remark if no host that answers has it. */
+function keepAuthority(
   name: string,
   leaving: Member | undefined,
   { via, members }: Survey,
 ): readonly Step[] {
-  const has = ({ facts }: Member) => shareAuthority(facts.authority, via.facts.trusted);
-  if (typeof via.config.tls === 'string' || members.some(has)) return [];
-  if (leaving === undefined || !has(leaving))
-    return [
-      remark(
-        `note: no host other than ${name} has the CA in ${PKI}: make sure that you have a copy`,
-      ),
-    ];
-  const title = `moves the CA from ${name} to ${via.name}`;
-  return [{ kind: 'move-authority', host: via, from: leaving, title }];
+  if (typeof via.config.tls === 'string') return [];
+  const holder = latestHolder([...members, ...(leaving ? [leaving] : [])], via.facts.trusted);
+  if (holder !== undefined)
+    return spreadAuthority(
+      holder,
+      members.map((one) => keeperOf(one, via)),
+    );
+  return [
+    remark(`note: no host other than ${name} has the CA in ${PKI}: make sure that you have a copy`),
+  ];
 }
 
 /** Throws if services would have no host, or would lose data. */
@@ -192,6 +193,7 @@ function requireSuccessors(cluster: Cluster, name: string): void {
       "koi cannot stop the host's services while maintenance is on",
       'run `koi-admin maintenance off` first',
     );
+  requireLosslessStepDown(cluster, name);
   for (const { master, runners, replicated } of groupsIn(cluster)) {
     const others = runners.filter((one) => one.name !== name);
     const only = replicated.find(({ inSync }) => inSync.every((one) => one === name));
@@ -209,15 +211,13 @@ function requireSuccessors(cluster: Cluster, name: string): void {
 }
 
 /** Returns the steps that stop the host's services and its runner, and make the cluster forget that runner. */
-function retireRunner(
-  name: string,
-  leaving: Member | undefined,
-  { via, cluster }: Survey,
-): readonly Step[] {
+function retireRunner(name: string, leaving: Member | undefined, seen: Survey): readonly Step[] {
+  const { via, cluster } = seen;
   const title = `stops koi-runner on ${name}`;
   const disable: readonly Step[] =
     leaving === undefined ? [] : [{ kind: 'disable', host: leaving, daemon: 'runner', title }];
-  if (cluster === undefined || !cluster.runners.some((one) => one.name === name)) return disable;
+  if (cluster === undefined || !cluster.runners.some((one) => one.name === name))
+    return [...disable, ...dropSlots(name, seen)];
   const works = isHeard(cluster, name, 'runner');
   if (works) requireSuccessors(cluster, name);
   const about = { host: via, name };
@@ -231,7 +231,23 @@ function retireRunner(
       title: `waits until the other hosts no longer depend on ${name}`,
     },
     { kind: 'forget', ...about, title: `removes ${name} from the list of runners` },
+    ...dropSlots(name, seen),
   ];
+}
+
+/** Returns a step for each other host with PostgreSQL, which would otherwise keep WAL for the removed one. */
+function dropSlots(name: string, { members, cluster }: Survey): readonly Step[] {
+  const holders = (cluster === undefined ? [] : groupsIn(cluster))
+    .flatMap(({ runners }) => runners)
+    .filter(({ services }) => services.some(({ digests = '' }) => hasAgent(digests, 'postgresql')));
+  return members
+    .filter((host) => host.name !== name && holders.some((one) => one.name === host.name))
+    .map((host) => ({
+      kind: 'drop-slots',
+      host,
+      name,
+      title: `drops the replication slots for ${name} on ${host.name}`,
+    }));
 }
 
 /**

@@ -20,7 +20,11 @@ import type { Executor } from '../hosts/host-work.ts';
 import type { ShellResult } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { collectNotes } from './host-notes.ts';
-import { type UnfinishedCommand, unfinishedCommands } from './unfinished-commands.ts';
+import {
+  type HostNotes,
+  type UnfinishedCommand,
+  unfinishedCommands,
+} from './unfinished-commands.ts';
 
 const VERDICTS = [EXIT.DONE, EXIT.REFUSED, EXIT.UNREACHABLE];
 
@@ -68,9 +72,19 @@ export async function showStatus(
       typeof why === 'string' ? `cannot check for unfinished commands: ${why}` : [],
     ),
     ...unfinished.map(({ text }) => text),
+    ...(hosts.length === notes.length ? authorityWarnings(hosts) : []),
   ];
   for (const text of warnings) session.terminal.err(`warning: ${escapeControlCharacters(text)}\n`);
   return view.verdict;
+}
+
+/** Warns if only one host has the CA. If none has it, the administrator keeps it elsewhere. */
+function authorityWarnings(hosts: readonly HostNotes[]): readonly string[] {
+  const [only, second] = hosts.filter(({ hasAuthority }) => hasAuthority);
+  if (only === undefined || second !== undefined || hosts.length === 1) return [];
+  return [
+    `only ${only.name} has the CA, so no host could be added if it died: run \`koi-setup renew-certificates\``,
+  ];
 }
 
 function printView(

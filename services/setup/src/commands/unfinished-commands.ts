@@ -11,6 +11,8 @@ import { furthestOf, hostsBefore } from '../upgrade/upgrade-course.ts';
 /** The traces that commands of koi-setup have left on one host. */
 export interface HostNotes extends Pick<Facts, 'unfinished' | 'rebootDue'> {
   readonly name: string;
+  /** Whether it has the cluster's CA. */
+  readonly hasAuthority?: boolean;
   /** The services in which the host differs on purpose. */
   readonly differs: readonly string[];
   /** Whether `copy-services` has installed services there, and has not seen them work. */

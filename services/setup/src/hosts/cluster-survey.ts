@@ -278,6 +278,13 @@ function leaderlessHints({ via, members, absent }: Survey): readonly string[] {
   ];
 }
 
+/** Returns a member with its roles, by which koi chooses the hosts that keep the CA. */
+export function keeperOf(member: Member, via: Member) {
+  const votes = via.config.electors.some(({ name }) => name === member.name);
+  const { units, enabled } = member.facts;
+  return { ...member, votes, runsServices: `${units} ${enabled}`.includes('runner') };
+}
+
 /** Throws if a host that the cluster hears cannot be used over ssh, or if a member lacks koi-setup. */
 export function requireReach({ absent, members, cluster }: Survey): void {
   for (const [name, why] of absent) {

@@ -1,4 +1,4 @@
-// Chooses the protocol times of a new cluster: those of --times, or the preset that `init` offers on virtual machines.
+// Chooses the protocol times of a new cluster: those of --times, or the preset for virtual machines.
 
 import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 import {
@@ -8,7 +8,6 @@ import {
   type PresetName,
 } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
-import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { differingKeys } from '../own-host/wanted-times.ts';
 import type { Facts } from './host-facts.ts';
 import type { Executor } from './host-work.ts';
@@ -26,19 +25,14 @@ const OFFER =
   `the \`virtual\` preset tolerates pauses of up to ${longestToleratedPause(PRESETS.virtual) / 1_000} s, ` +
   `but a failover then takes ${failoverTime(PRESETS.virtual)} instead of ${failoverTime(PRESETS.default)}`;
 
-const PRICE =
-  'with that preset, a Redis master that is cut off from the network ' +
-  `loses up to ${PRESETS.virtual.masterLease / 1_000} s of writes`;
-
 /**
- * Returns the preset of protocol times that `init` should write, if any: that of --times, or `virtual` if the user
- * accepts it for virtual machines. If it cannot ask, it returns advice instead.
+ * Returns the preset of protocol times that `init` should write, if any: that of --times, or `virtual` for virtual
+ * machines, with a sentence that says so. A cluster that has started keeps its times, and gets only advice.
  */
 export async function chooseTimes(
   executor: Executor,
-  session: CommandRun,
   hosts: readonly Founder[],
-  { times, dryRun }: { readonly times?: PresetName; readonly dryRun?: boolean },
+  { times }: { readonly times?: PresetName },
 ): Promise<FirstTimes> {
   const hasStarted = hosts.some(({ facts }) => facts.units + facts.enabled !== '');
   if (times !== undefined) {
@@ -51,19 +45,15 @@ export async function chooseTimes(
   if (virtual.length === 0 || machines.some(({ hasTiming }) => hasTiming)) return {};
   const are = virtual.length === 1 ? 'is a virtual machine' : 'are virtual machines';
   const risk = `${virtual.join(', ')} ${are}, and with the default timeouts a short pause causes a failover`;
-  const { ask } = session.terminal;
-  if (ask === undefined || hasStarted || dryRun || session.options.output === 'json')
+  if (hasStarted)
     return {
       advice: `note: ${risk}: ${OFFER}. To switch to it, run \`koi-setup set-times virtual\``,
     };
-  const question = [risk, OFFER, PRICE, 'Use the `virtual` preset? Type yes or no:'].join('\n');
-  const answer = (await ask(question, 'yes')).trim();
-  if (/^y(es)?$/i.test(answer)) return { preset: 'virtual' };
-  if (/^no?$/i.test(answer)) return {};
-  throw refused(
-    'nothing was changed',
-    'answer yes or no, or add --times virtual or --times default',
-  );
+  const change = 'To change that, run `koi-setup set-times default`';
+  return {
+    preset: 'virtual',
+    advice: `${virtual.join(', ')} ${are}, so koi uses longer timeouts: ${OFFER}. ${change}`,
+  };
 }
 
 /** Throws if a host has other times than the preset. Running daemons would not read a changed file. */

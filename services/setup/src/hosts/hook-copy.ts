@@ -1,5 +1,6 @@
 // Plans the copies of the programs that koi.yaml names, for a new host.
 
+import { fileOfReceiver } from '@koi/lib/config/config';
 import { type Survey, serviceSourceHost } from './cluster-survey.ts';
 import { runs } from './host-facts.ts';
 import type { Step } from './host-work.ts';
@@ -8,16 +9,16 @@ import { remark } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 
 /**
- * Returns the steps that copy the programs of `notify` to a new elector, since any elector may lead and run them.
- * Programs outside /etc/koi are skipped: they may belong to a package.
+ * Returns the steps that copy the programs and addresses of `notify` to a new elector, since any elector may lead and
+ * need them. Files outside /etc/koi are skipped: they may belong to a package.
  */
 export function copyReceivers(host: Newcomer, { via, members }: Survey): readonly Step[] {
   const from = [via, ...members].find(({ facts }) => runs(facts, 'elector'));
   if (!host.votes || from === undefined) return [];
   const { notify } = (host.isBlank ? undefined : host.facts.config) ?? from.config;
-  const files = [notify?.people, ...(notify?.decisions ?? [])].flatMap((receiver) =>
-    receiver?.kind === 'program' && receiver.file.startsWith('/etc/koi/') ? receiver.file : [],
-  );
+  const files = [notify?.people, ...(notify?.decisions ?? [])]
+    .flatMap((receiver) => (receiver && fileOfReceiver(receiver)) ?? [])
+    .filter((file) => file.startsWith('/etc/koi/'));
   return [...new Set(files)].map((file) => ({
     kind: 'copy-program',
     host,

@@ -1,7 +1,8 @@
 // Asks a host, in one call, for its koi files and the state of its daemons.
-import { createHash } from 'node:crypto';
+import { hash, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { certifiedNames } from '@koi/lib/base/identity';
 import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { parseConfig } from '@koi/lib/config/config-file';
@@ -15,6 +16,11 @@ import { ask, type Host } from './shell-host.ts';
 export const THIS_HOST = 'this host';
 
 export const PKI = '/etc/koi/pki';
+
+/** The remedy if no host has that directory. */
+export const LOST_AUTHORITY =
+  'restore that directory from your backup. If you have none, ' +
+  'see "The CA is lost" in the manual, operation/certificates.md';
 
 /** Exists until a change is complete: of the elector list on the host that began it, of the times on all hosts. */
 export const UNFINISHED = '/etc/koi/unfinished-change';
@@ -141,12 +147,37 @@ export function unfinishedConfigs({ noteFiles }: Facts): readonly string[] {
     .map((path) => path.slice(UNFINISHED_CONFIG.length));
 }
 
-/** The fingerprints of the certificates in a file of CAs. */
-export function authoritiesIn(pem: string): readonly string[] {
+/** Returns the certificates in a PEM file, each as its bytes. */
+export function certificatesIn(pem: string): readonly Buffer[] {
   const bodies = pem.matchAll(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g);
-  return [...bodies].map(([, body = '']) =>
-    createHash('sha256').update(body, 'base64').digest('hex'),
+  return [...bodies].map(([, body = '']) => Buffer.from(body, 'base64'));
+}
+
+/** Returns the public key in a certificate, or none if the certificate is damaged. */
+function keysIn(certificate: Buffer): readonly Buffer[] {
+  try {
+    return [new X509Certificate(certificate).publicKey.export({ format: 'der', type: 'spki' })];
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * Returns the fingerprints of the CAs in a file: those of their certificates, and those of their keys. A CA keeps its
+ * key when it is renewed.
+ */
+export function authoritiesIn(pem: string): readonly string[] {
+  const certificates = certificatesIn(pem);
+  return [...certificates, ...certificates.flatMap(keysIn)].map((bytes) => hash('sha256', bytes));
+}
+
+/** Whether the certificate has the role of an elector in this cluster. */
+export function mayVote(certificate: string, cluster: string): boolean {
+  const { identities } = certifiedNames(
+    new X509Certificate(certificate).subjectAltName ?? '',
+    cluster,
   );
+  return identities.some(({ role }) => role === 'elector');
 }
 
 /** Whether two files of CAs have one in common. */

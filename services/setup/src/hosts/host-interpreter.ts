@@ -29,8 +29,10 @@ import { volumeRequest } from './volume-request.ts';
 /** The actions whose output is shown to the user. */
 const SHOWN: readonly Action['kind'][] = [
   'show-cluster',
+  'test-notify',
   'write-listen',
   'fit-watchdog',
+  'drop-slots',
   'configure-standby',
   'take-agents',
   'take-services',

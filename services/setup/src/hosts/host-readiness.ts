@@ -8,7 +8,11 @@ import {
   ReadReplicaState,
   type Service,
 } from '@koi/gen/koi/cluster/v1/service_pb';
-import { describeRestartHarm, isHeldForUpgrade } from '@koi/lib/protocol/service-health';
+import {
+  describeRestartHarm,
+  describeStepDownLoss,
+  isHeldForUpgrade,
+} from '@koi/lib/protocol/service-health';
 import { checks as wireChecks } from '@koi/lib/protocol/wire-health';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from './cluster-survey.ts';
@@ -118,6 +122,23 @@ export function requireRestartable(cluster: Cluster, name: string): void {
       `a service on ${name} ${describeRestartHarm(check)}`,
       'when that is resolved, run the same command again',
     );
+}
+
+/** Throws if a service would destroy data when this host gives up its role as master. `group` limits the search. */
+export function requireLosslessStepDown(cluster: Cluster, name: string, group?: string): void {
+  const groups = groupsIn(cluster).filter(
+    (one) => one.master === name && one.group === (group ?? one.group),
+  );
+  const services = groups.flatMap(
+    ({ runners }) => runners.find((one) => one.name === name)?.services ?? [],
+  );
+  for (const { name: service, checks } of services) {
+    const check = wireChecks
+      .fromWire(checks, 'checks')
+      .find(({ prevents, result }) => prevents === 'step-down' && result !== 'passed');
+    if (check !== undefined)
+      throw refused(describeStepDownLoss(name, service, check), 'then run the same command again');
+  }
 }
 
 function servicesOn(cluster: Cluster, name: string): readonly Service[] {

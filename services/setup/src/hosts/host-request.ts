@@ -20,7 +20,7 @@ export interface Request {
    * done.
    */
   readonly locks?: boolean;
-  /** The standard input of the first request of a pipe. */
+  /** Its standard input. In a pipe, only the first request has one. */
   readonly input?: string | undefined;
   /** The time limit. Absent: the default. --timeout overrides it if it is a duration. */
   readonly limit?: Limit;

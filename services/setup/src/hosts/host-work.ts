@@ -38,13 +38,20 @@ type InstallAction =
   | On<'create-cluster', { cluster: string | undefined; nodes: readonly WantedNode[] }>
   /** Does nothing if the host has its files. */
   | On<'copy-first-bundle', { from: Host }>
+  /** `input`: the webhook's URL or the program's path. It goes to the standard input, since it may be a secret. */
+  | On<'write-notify', { receiver: 'webhook' | 'program' | 'none'; input: string }>
+  | On<'test-notify'>
   | On<'show-cluster'>;
 
 type CertificateAction =
   | On<'issue-certificate', { name: string; votes: boolean }>
   | On<'renew-certificate', { name: string }>
   | On<'copy-bundle', { from: Host; withConfig: boolean }>
-  | On<'move-authority', { from: Host }>;
+  | On<'renew-all'>
+  /** Replaces these files of a running host with those of its bundle. A power cut leaves each of them whole. */
+  | On<'replace-tls', { from: Host; files: Names }>
+  /** Adds the files of the CA's directory to any that the host has. */
+  | On<'copy-authority', { from: Host }>;
 
 type ServiceAction =
   | On<'write-without', { services: Names }>
@@ -52,6 +59,8 @@ type ServiceAction =
   | On<'write-listen', { model: string }>
   /** `keepsFiles`: it only checks that the host has what the primary's configuration needs. */
   | On<'configure-standby', { from: Host; service: string; keepsFiles: boolean }>
+  /** A failure is only a note, since the server may be stopped. */
+  | On<'drop-slots', { name: string }>
   | On<'remove-upload', { directory: string }>
   | On<'copy-passwords', { from: Host; files: Names }>
   /** `file`: below /etc/koi. Nothing happens if the host has it, or if `from` does not. */

@@ -26,10 +26,13 @@ const INSTALLERS: Readonly<Record<PackageFormat, string>> = {
 const CERTIFICATE = '/etc/koi/tls/host.pem';
 
 /**
- * The staging directory for a CA that moves. It is emptied before each copy, so it has a name that no administrator
+ * The staging directory for a copy of the CA. It is emptied before each copy, so it has a name that no administrator
  * would choose.
  */
 const ARRIVING_PKI = `${PKI}.koi-copy`;
+
+/** The same for a bundle. */
+const ARRIVING_BUNDLE = '/etc/koi/tls.koi-copy';
 
 /** tar and the shell leave their files in the cache, and after a power cut such files are empty. */
 const SYNC = 'sync -f /etc/koi';
@@ -39,6 +42,17 @@ const UNPACK_BUNDLE = inTurn(
   'tar -x -C /etc/koi --transform s/host.pem/host.pem.new/',
   SYNC,
   `mv ${CERTIFICATE}.new ${CERTIFICATE}`,
+  SYNC,
+);
+
+/** A host counts as having the CA once it has ca.pem, so that file comes last. */
+const PLACE_AUTHORITY = inTurn(
+  `mv ${ARRIVING_PKI}/ca.pem ${ARRIVING_PKI}/ca.pem.new`,
+  `mkdir -p -m 700 ${PKI}`,
+  `cp -a ${ARRIVING_PKI}/. ${PKI}/`,
+  SYNC,
+  `mv ${PKI}/ca.pem.new ${PKI}/ca.pem`,
+  `rm -r ${ARRIVING_PKI}`,
   SYNC,
 );
 
@@ -64,10 +78,8 @@ const LINES: Lines = {
     );
     return `${on(host, line)} <${words(file)}`;
   },
-  'install-rsync'({ host }) {
-    const request = JSON.stringify({ kind: 'install', packages: ['rsync'], version: '' });
-    return on(host, `command -v rsync || ${words('koi-setup', 'add-service-step', request)}`);
-  },
+  'install-rsync': ({ host }) =>
+    setup(host, 'add-service-step', JSON.stringify({ kind: 'install-rsync' })),
   'disable-unit': ({ host, unit }) =>
     on(
       host,
@@ -91,6 +103,11 @@ const LINES: Lines = {
     const pack = on(from, `koi-admin pki bundle ${host.name}${only}`);
     return `${has} || { [ $? = ${EXIT_FILE_MISSING} ] && ${pack} | ${on(host, UNPACK_BUNDLE)}; }`;
   },
+  'write-notify'({ host, receiver }) {
+    const reload = '{ ! systemctl -q is-active koi-elector || systemctl reload koi-elector; }';
+    return on(host, inTurn(words('koi-setup', 'write-notify', receiver), reload));
+  },
+  'test-notify': ({ host }) => on(host, 'koi-admin test-notify'),
   'show-cluster'({ host }) {
     const getCluster = 'koi-admin get-cluster';
     // Exit code 3: there is no leader yet. 1: BLOCKED, as a new leader is until it has chosen a master.
@@ -113,7 +130,21 @@ const LINES: Lines = {
     const unpack = inTurn(...(withConfig ? [`rm -f ${CERTIFICATE}`] : []), UNPACK_BUNDLE);
     return `${pack} | ${on(host, unpack)}`;
   },
-  'move-authority'({ host, from }) {
+  'renew-all': ({ host }) => on(host, inTurn('koi-setup pki renew >/dev/null', SYNC)),
+  'replace-tls'({ host, from, files }) {
+    const pack = setup(from, 'pki', 'bundle', host.name, '--tls-only');
+    const unpack = inTurn(
+      `rm -rf ${ARRIVING_BUNDLE}`,
+      `mkdir -m 700 ${ARRIVING_BUNDLE}`,
+      `tar -x -C ${ARRIVING_BUNDLE}`,
+      SYNC,
+      words('mv', ...files.map((file) => `${ARRIVING_BUNDLE}/tls/${file}`), '/etc/koi/tls/'),
+      `rm -r ${ARRIVING_BUNDLE}`,
+      SYNC,
+    );
+    return `${pack} | ${on(host, unpack)}`;
+  },
+  'copy-authority'({ host, from }) {
     const unpack = inTurn(
       `rm -rf ${ARRIVING_PKI}`,
       `mkdir -m 700 ${ARRIVING_PKI}`,
@@ -123,7 +154,7 @@ const LINES: Lines = {
     // arrived.
     return inTurn(
       `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`,
-      on(host, inTurn(SYNC, `mv -T ${ARRIVING_PKI} ${PKI}`, SYNC)),
+      on(host, PLACE_AUTHORITY),
     );
   },
 
@@ -132,6 +163,15 @@ const LINES: Lines = {
   'configure-standby'({ host, from, service, keepsFiles }) {
     const take = setup(host, 'take-config', '--new', ...(keepsFiles ? ['--keep'] : []));
     return `${setup(from, 'pack-config', service)} | ${take}`;
+  },
+  'drop-slots'({ host, name }) {
+    const drop = words(
+      'koi-setup',
+      'add-service-step',
+      JSON.stringify({ kind: 'forget-host', name }),
+    );
+    const note = `note: that has failed. If the slots keep much WAL, koi-admin get-cluster will say how to drop them`;
+    return on(host, `${drop} || echo ${words(note)}`);
   },
   'remove-upload': ({ host, directory }) => on(host, words('rm', '-rf', directory)),
   'copy-passwords': ({ host, from, files }) =>

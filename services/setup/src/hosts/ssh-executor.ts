@@ -67,12 +67,15 @@ function act(action: ShellAction, limit: Duration): Promise<ShellResult> {
     return runLine(lineOf(action));
   if (action.kind === 'collect')
     return runLine(lineOf({ ...action, host: withTimeLimit(action.host, limit) }), limit);
-  return run(action.kind === 'install' || action.kind === 'install-rsync' ? 'uncut' : limit, (at) =>
-    lineOf({
-      ...action,
-      host: at(action.host),
-      ...('from' in action && { from: at(action.from) }),
-    }),
+  return run(
+    action.kind === 'install' || action.kind === 'install-rsync' ? 'uncut' : limit,
+    (at) =>
+      lineOf({
+        ...action,
+        host: at(action.host),
+        ...('from' in action && { from: at(action.from) }),
+      }),
+    'input' in action ? action.input : undefined,
   );
 }
 
@@ -82,7 +85,8 @@ function stepsWithin(timeout?: Duration): Pick<Executor, 'request' | 'pipe' | 'o
   const limitOf = ({ limit: own = limit }: Request) =>
     typeof own === 'number' ? (timeout ?? own) : own;
   return {
-    request: (one) => run(limitOf(one), (at) => requestLine({ ...one, host: at(one.host) })),
+    request: (one) =>
+      run(limitOf(one), (at) => requestLine({ ...one, host: at(one.host) }), one.input),
     pipe: (from, to) =>
       run(
         limitOf(to),

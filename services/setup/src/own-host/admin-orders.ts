@@ -26,6 +26,7 @@ export type Order =
   | OrderOfKind<'force-promote', { name: string; acceptsLoss: boolean }>
   | OrderOfKind<'demote', { returnsAtOnce?: boolean }>
   | OrderOfKind<'elect'>
+  | OrderOfKind<'restart-all'>
   | OrderOfKind<'confirm-down', { name: string }>
   /** The leader chooses the host, and gives up data only if it must (D11). */
   | OrderOfKind<'accept-loss'>
@@ -62,6 +63,7 @@ const WORDS: { readonly [Kind in Order['kind']]: (order: Order & { kind: Kind })
   ],
   demote: ({ returnsAtOnce }) => ['demote', ...wait(returnsAtOnce)],
   elect: () => ['elect'],
+  'restart-all': () => ['restart'],
   'confirm-down': ({ name }) => ['confirm-down', name, '--yes'],
   'accept-loss': () => ['promote', ...WITH_LOSS],
   local: () => ['local', '-o', 'json'],
@@ -74,7 +76,7 @@ export function isOrder(work: { readonly kind: string }): work is Order {
 
 /** Whether a step does no harm if it takes effect twice. A second `recover` would clear the failure of the first. */
 export function isRepeatable({ kind }: { readonly kind: string }): boolean {
-  return kind !== 'recover' && kind !== 'recover-all';
+  return !['recover', 'recover-all', 'restart-all'].includes(kind);
 }
 
 /** Returns the command line for an order, as a list of arguments that starts with `koi-admin`. */

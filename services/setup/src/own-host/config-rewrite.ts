@@ -1,10 +1,14 @@
 // Changes this host's koi.yaml, if the result is valid. It keeps its owner and its mode.
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { text as streamText } from 'node:stream/consumers';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { hostOf } from '@koi/lib/config/config-address';
 import { parseConfig } from '@koi/lib/config/config-file';
+import { parseBoolean } from '@koi/lib/config/config-value';
+import { canStart } from '@koi/lib/config/script-check';
 import { commandOf, type Stage } from '@koi/lib/services/major-upgrade';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, configFile, readConfig } from '@koi/lib/terminal/config-choice';
@@ -103,6 +107,49 @@ export const writeWithout: Run = async (session, services) => {
     return document.toString({ lineWidth: 0 });
   });
 };
+
+/**
+ * `write-notify KIND`: sets `notify.people` in this host's koi.yaml to the webhook or program on the standard input, or
+ * turns notifications off. Every user can read koi.yaml, so a webhook's URL goes into a file of its own.
+ */
+export const writeNotify: Run = async (session, [kind]) => {
+  const given = kind === 'none' ? undefined : await streamText(process.stdin);
+  if (given === '') throw misused('the receiver is missing on the standard input');
+  if (given !== undefined && kind === 'program' && !canStart(given))
+    throw refused(
+      `${given} is not an executable file on this host`,
+      'install it on each host first',
+    );
+  const file = join(dirname(configFile(session)), 'webhook');
+  if (kind === 'webhook') {
+    // The package gives this directory to root and to the elector's group.
+    const owner = statSync(join(dirname(file), 'tls'));
+    await replaceFile(file, `${given}\n`, { mode: 0o640, owner });
+  }
+  await rewriteConfig(session, (text) =>
+    withReceiver(text, kind === 'webhook' ? `file:${file}` : given),
+  );
+};
+
+/** Returns the text of a koi.yaml with this value of `notify.people`. Without one, other receivers stay. */
+export function withReceiver(text: string, people: string | undefined): string {
+  // This schema keeps every value as it is written.
+  const document = parseDocument(text, { schema: 'failsafe' });
+  const before = document.get('notify');
+  // The short form names a program for all decisions.
+  const program =
+    typeof before === 'string' && before !== '' && parseBoolean(before) !== false
+      ? { program: before }
+      : {};
+  if (!isMap(before)) document.set('notify', document.createNode(program));
+  if (people === undefined) document.deleteIn(['notify', 'people']);
+  else document.setIn(['notify', 'people'], people);
+  const hasReceiver = ['people', 'webhook', 'program'].some((key) =>
+    document.hasIn(['notify', key]),
+  );
+  if (!hasReceiver) document.set('notify', 'off');
+  return document.toString({ lineWidth: 0 });
+}
 
 /**
  * `write-watchdog [DEVICE]`: sets runner.watchdog in this host's koi.yaml, or removes it without a device. With --check

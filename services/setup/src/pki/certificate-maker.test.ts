@@ -13,7 +13,6 @@ import * as fc from 'fast-check';
 import {
   AUTHORITY_LIFETIME,
   BACKDATED,
-  CERTIFICATE_LIFETIME,
   certifyAuthority,
   clusterOfAuthority,
   issueCertificate,
@@ -46,7 +45,7 @@ test('whatever a name may be, its certificate says it and nothing else', async (
   const property = fc.property(names, names, anyRoles, async (cluster, name, roles) => {
     const authority = await makeAuthority(cluster);
     const key = makeKey();
-    const validity = validFor(CERTIFICATE_LIFETIME, NOW);
+    const validity = validFor(AUTHORITY_LIFETIME, NOW);
     const pem = await issueCertificate(authority, { cluster, name, roles, key, validity });
     const ca = new X509Certificate(authority.certificate);
     const leaf = new X509Certificate(pem);
@@ -69,7 +68,7 @@ test('whatever a name may be, its certificate says it and nothing else', async (
 test('both are good from a day ago, for two years and for ten', async (t) => {
   const authority = await makeAuthority('shop');
   const order = { cluster: 'shop', name: 'a', roles: ['admin'], key: makeKey() } as const;
-  const validity = validFor(CERTIFICATE_LIFETIME, NOW);
+  const validity = validFor(AUTHORITY_LIFETIME, NOW);
   const dates = [
     authority.certificate,
     await issueCertificate(authority, { ...order, validity }),
@@ -79,7 +78,7 @@ test('both are good from a day ago, for two years and for ten', async (t) => {
   });
   t.deepEqual(dates, [
     [-BACKDATED, AUTHORITY_LIFETIME],
-    [-BACKDATED, CERTIFICATE_LIFETIME],
+    [-BACKDATED, AUTHORITY_LIFETIME],
   ]);
 });
 
@@ -105,7 +104,7 @@ openssl('OpenSSL takes them for what they are, and no more', async (t) => {
   t.teardown(() => rmSync(folder, { recursive: true }));
   const authority = await makeAuthority('shop');
   const key = makeKey();
-  const validity = validFor(CERTIFICATE_LIFETIME, Date.now());
+  const validity = validFor(AUTHORITY_LIFETIME, Date.now());
   const order = { cluster: 'shop', name: 'a', roles: certifiedRoles, key, validity } as const;
   const leaf = await issueCertificate(authority, order);
   const below = await issueCertificate({ certificate: leaf, key }, { ...order, name: 'z' });

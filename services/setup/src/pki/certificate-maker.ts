@@ -19,9 +19,8 @@ import * as x509 from '@peculiar/x509';
 /** A certificate is valid from this long before it was made, because clocks differ and are sometimes set back. */
 export const BACKDATED: Duration = DAY;
 
-export const AUTHORITY_LIFETIME: Duration = 3_652 * DAY;
-
-export const CERTIFICATE_LIFETIME: Duration = 730 * DAY;
+/** A hundred years, so that no cluster stops because nobody has renewed a certificate. All end with their CA. */
+export const AUTHORITY_LIFETIME: Duration = 36_525 * DAY;
 
 export interface Validity {
   readonly from: WallTime;

@@ -18,7 +18,6 @@ import type { WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
 import {
   AUTHORITY_LIFETIME,
-  CERTIFICATE_LIFETIME,
   type CertifiedKey,
   certifyAuthority,
   clusterOfAuthority,
@@ -134,6 +133,19 @@ export async function addAuthority(
   return readPki(directory);
 }
 
+/**
+ * Gives the newest CA a new certificate if it has less than half of a new one's lifetime left. Its name and key stay,
+ * so all certificates that it has signed remain valid. Returns the new contents of the directory.
+ */
+export async function extendAuthority(pki: Pki, now: WallTime): Promise<Pki> {
+  const [newest, ...older] = pki.authorities;
+  if (newest.x509.validToDate.getTime() - now > AUTHORITY_LIFETIME / 2) return pki;
+  const validity = validFor(AUTHORITY_LIFETIME, now);
+  const certificate = await certifyAuthority(pki.cluster, readKeyFile(newest.keyFile), validity);
+  await writeAuthorities(pki.directory, [certificate, ...older.map(({ pem }) => pem)]);
+  return readPki(pki.directory);
+}
+
 /** Writes ca.pem: the CAs that hosts trust, the newest first. */
 export async function writeAuthorities(
   directory: string,
@@ -176,10 +188,10 @@ function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTim
   const end = newest.x509.validToDate.getTime();
   if (end <= now) {
     const text = `the CA expired on ${expiryDateOf(newest)}`;
-    throw refused(text, 'to create a new one, run `koi-setup pki renew --ca`');
+    throw refused(text, 'to renew it, run `koi-setup pki renew`');
   }
   // A certificate must not be valid for longer than its CA.
-  const validity = validFor(Math.min(CERTIFICATE_LIFETIME, end - now), now);
+  const validity = validFor(end - now, now);
   const authority = { certificate: newest.pem, key: readKeyFile(newest.keyFile) };
   return issueCertificate(authority, { cluster: pki.cluster, name, roles, key, validity });
 }

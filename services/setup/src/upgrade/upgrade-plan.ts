@@ -10,7 +10,7 @@ import {
   type VersionChange,
 } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { whyNotReady } from '../hosts/host-readiness.ts';
+import { requireLosslessStepDown, whyNotReady } from '../hosts/host-readiness.ts';
 import { type DatabaseGroup, groupWith, isStrict } from './database-group.ts';
 import { describeRemoval } from './removal-plan.ts';
 import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
@@ -66,6 +66,7 @@ export function requireReadyForUpgrade(
     throw refused('a rolling restart is in progress', 'wait for it to finish');
   if (group.manual || !group.isServed)
     throw refused(`${service} has no primary`, 'run `koi-admin why` to see the cause');
+  requireLosslessStepDown(cluster, group.master, group.name);
   for (const name of names) {
     const isStopped = group.runners.find((one) => one.name === name)?.stopped;
     const why = isStopped ? `an administrator has stopped ${name}` : whyNotReady(cluster, name);

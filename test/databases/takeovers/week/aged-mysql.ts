@@ -140,6 +140,7 @@ export function agedMysql(kind: ServerKind): AgedDatabase {
   const text = 'x'.repeat(4_000);
   return {
     access: triedMysql(kind),
+    mayLose: 'non-innodb-tables',
     ping: 'select 1',
     readOnly: /^ERROR 1290 /,
     tooMany: /Too many connections/,

@@ -99,6 +99,7 @@ const JOBS: AgedDatabase['jobs'] = {
 export const AGED_POSTGRESQL: AgedDatabase = {
   access: TRIED_POSTGRESQL,
   ownDisk: TABLESPACE,
+  mayLose: 'unlogged-tables',
   ping: 'select 1',
   readOnly: /in a read-only transaction/,
   tooMany: /slots are reserved|too many clients/,

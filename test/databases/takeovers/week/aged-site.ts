@@ -42,6 +42,8 @@ export type Job = (scene: Scene) => Promise<unknown>;
 export interface AgedDatabase {
   readonly access: ServerAccess;
   readonly ownDisk?: string;
+  /** The setting `may-lose`, without which its tables would block planned work or READY. */
+  readonly mayLose?: string;
   /** A statement that only shows that a session lives. */
   readonly ping: string;
   /** The errors of a standby for a write, and of a full server for a connection. */
@@ -79,6 +81,7 @@ export class AgedSite extends ServerSite {
     super(aged.access, {
       store: false,
       ownDisk: aged.ownDisk,
+      ...(aged.mayLose && { settings: { 'may-lose': aged.mayLose } }),
       ...(purpose === 'week' && { ...FOR_BUSY_MACHINES, addServices: addApplication }),
       // The scripts get koi's default time limits, as in production, instead of the short ones of tests.
       runnerFile: (text) => JSON.stringify({ ...JSON.parse(text), services: undefined }),

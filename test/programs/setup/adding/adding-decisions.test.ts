@@ -66,7 +66,37 @@ function listening(last: number, ...bind: readonly string[]): HostSketch {
   return { ...RUNNING, ...network('eth0', last), ...withServers(found) };
 }
 
+/** A host with a PostgreSQL under koi that is configured for localhost. */
+function local(last: number): HostSketch {
+  const found = server({ ...SHOP, isMarked: true, isLocalOnly: true });
+  return { ...RUNNING, ...network('eth0', last), ...withServers(found) };
+}
+
+const UNLOGGED = { kind: 'unlogged-tables', text: 'they are emptied', remedy: 'convert them' };
+const AT_RISK = withServers(server({ ...SHOP, risks: [UNLOGGED] }));
+
 const PLANS: readonly Row[] = [
+  {
+    title: 'servers that are configured for localhost restart to listen on a new address',
+    a: local(1),
+    b: local(2),
+    line: 'virtual-ip address=192.0.2.9/32',
+    says: /has to restart to listen.*adds \S+ on b.*restarts the servers one at a time.*READY/s,
+  },
+  {
+    title: 'next to an application they do not, since the address may be meant for that',
+    a: { ...local(1), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
+    b: { ...local(2), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
+    line: 'virtual-ip address=192.0.2.9/32',
+    says: /will listen on the address after its next restart/,
+    omits: /restarts the servers/,
+  },
+  {
+    title: 'a loss that the command line accepts needs no question',
+    a: AT_RISK,
+    line: 'postgresql may-lose=unlogged-tables',
+    says: /may-lose: .*unlogged-tables.*READY/s,
+  },
   {
     title: 'a server with accounts alone is the first, not an empty one',
     a: mariadb(),
@@ -196,7 +226,7 @@ const PLANS: readonly Row[] = [
     title: 'people learn that the server opens to the network, and that all hosts need its archive',
     a: withServers(server({ ...SHOP, isLocalOnly: true, archives: true })),
     b: EMPTY,
-    says: /also listen on the network.*must be able to reach that archive.*adds 50-postgresql on a/s,
+    says: /on 192.0.2.1 and on .* nowhere else.*must be able to reach that archive.*adds 50-postgresql on a/s,
   },
   {
     title: '--keep-config only compares',
@@ -294,7 +324,7 @@ const PLANS: readonly Row[] = [
     a: redis(),
     b: redis({ data: 'own', contents: ['3 keys'] }),
     line: 'redis first-host=b',
-    says: /need the password.*Redis on a to listen.*is working on b.*adds 50-redis on a.*redis:\/\/ADDRESS:6379/s,
+    says: /need the password.*is working on b.*adds 50-redis on a.*redis:\/\/ADDRESS:6379/s,
     omits: /first-host:/,
   },
   {
@@ -387,6 +417,19 @@ const PLANS: readonly Row[] = [
 ];
 
 const REFUSALS: readonly Row[] = [
+  {
+    title: 'an address on which a standby in a container could not listen',
+    a: local(1),
+    b: { ...local(2), lockedSysctls: ['net.ipv4.ip_nonlocal_bind'] },
+    line: 'virtual-ip address=192.0.2.9/32',
+    says: /cannot set the sysctl net.ipv4.ip_nonlocal_bind on b\n.*listen_addresses = '\*'/s,
+  },
+  {
+    title: 'a loss that is not accepted by its name, even with --yes',
+    a: AT_RISK,
+    options: { yes: true },
+    says: /they are emptied\n.*convert them\n.*adding may-lose=unlogged-tables to this command/,
+  },
   {
     title: 'with all obstacles of all hosts at once',
     a: { ...FILLED, mistakes: ['a mistake'], passwords: { [PASSFILE]: 'one' } },
@@ -704,6 +747,30 @@ test('add-service: a question is asked once, also if packages are installed afte
   t.deepEqual(world.moments.trace, []);
   await addService(world, session, 'redis');
   t.is(world.firstMasters.get('redis'), 'a');
+});
+
+test('add-service asks for a loss, and writes the answer into the settings', async (t) => {
+  const world = new AddingWorld(new Moments(), { hosts: { a: AT_RISK, b: EMPTY } });
+  const answers = ['yes', 'lose'];
+  const quiet = quietSession();
+  const session = {
+    ...quiet,
+    terminal: { ...quiet.terminal, ask: async () => answers.shift() ?? '' },
+  };
+  await t.throwsAsync(addService(world, session, 'postgresql'), { message: /not confirmed/ });
+  await addService(world, session, 'postgresql');
+  t.regex(world.host('b').services[0]?.text ?? '', /may-lose: .*unlogged-tables/);
+});
+
+test("add-service keeps a check's secret out of command lines and of a dry run", async (t) => {
+  const line = 'systemd-unit unit=web status.master=http://localhost/?token=hunter2';
+  const host = { unit: { isActive: true, isEnabled: true } };
+  const { world } = await tryAdding({ hosts: { a: host, b: host } }, line);
+  t.regex(world.host('b').services[0]?.text ?? '', /hunter2/);
+  t.notRegex(world.commandLines.join('\n'), /hunter2/);
+  const { said } = await tryAdding({ hosts: { a: host, b: host } }, line, { dryRun: true });
+  t.regex(said, /left out, because a check may contain a secret/);
+  t.notRegex(said, /hunter2/);
 });
 
 test('add-service: a database that grows during an installation is described once', async (t) => {

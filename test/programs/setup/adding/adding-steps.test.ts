@@ -12,7 +12,6 @@ import { MARIADB, MYSQL } from '../../../../services/agent/src/mysql/server/dial
 import { placesIn } from '../../../../services/agent/src/mysql/server/places.ts';
 import { answerInventory as askPooler } from '../../../../services/agent/src/pgbouncer/inventory.ts';
 import { contentsOfCluster } from '../../../../services/agent/src/postgresql/inventory.ts';
-import { configurationIn } from '../../../../services/agent/src/redis/configuration.ts';
 import { whyOtherPassword } from '../../../../services/agent/src/redis/filed-users.ts';
 import { answerInventory as askRedis } from '../../../../services/agent/src/redis/inventory.ts';
 import { makePassword } from '../../../../services/setup/src/adding/new-password.ts';
@@ -66,22 +65,6 @@ test('the files of MariaDB and MySQL show databases and replicas', async (t) => 
     };
     const dialect = 'master.info' in files ? MARIADB : MYSQL;
     t.is((await dataIn(places, dialect, 'false')).data, data, Object.keys(files).join());
-  }
-});
-
-test('Redis is opened only if it listens on loopback alone, also by an included file', async (t) => {
-  const host = new HostDirectory(t);
-  const rows = [
-    ['# bind ::1\nbind 127.0.0.1 -::1\n', ['*', '-::*']],
-    ['bind 127.0.0.1 192.0.2.1\n', ['127.0.0.1', '192.0.2.1']],
-    ['bind *\ninclude HERE/more/*.conf\n', ['*', '-::*']],
-    ['port 6379\n', undefined],
-  ] as const;
-  const configuration = join(host.folder, 'redis.conf');
-  for (const [text, addresses] of rows) {
-    host.write('.', { 'redis.conf': text, 'more/own.conf': 'bind localhost' });
-    await askRedis(await requestFor('redis', configuration));
-    t.deepEqual(configurationIn(configuration).get('bind')?.split(' '), addresses, text);
   }
 });
 

@@ -138,6 +138,8 @@ export class AddingWorld {
   /** The host on which each service was promoted first. */
   readonly firstMasters = new Map<string, string>();
   passwordsMade = 0;
+  /** What every user of a host could have read with `ps`. */
+  readonly commandLines: string[] = [];
 
   constructor(moments: Moments, sketch: Sketch) {
     this.moments = moments;

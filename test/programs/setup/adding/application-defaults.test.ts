@@ -46,12 +46,12 @@ test('a unit or command next to a database gets the keys, and starts after its a
   }
 });
 
-test('a unit in any other group gets no keys, and starts before its address', async (t) => {
+test('a unit in any other group gets only the restarts, and starts before its address', async (t) => {
   const { shop, said } = await add({ ...STACK, 'web.group/40-name': 'agent: dns' }, UNIT, {
     group: 'web',
   });
-  t.deepEqual(shop, [30, undefined]);
-  t.notRegex(said, /fail|starts after|does not wait/);
+  t.deepEqual(shop, [30, 'failed: { restarts: 3 }']);
+  t.notRegex(said, /failover|starts after|does not wait/);
 });
 
 test('an application starts after an address of any priority that leaves room', (t) => {

@@ -89,6 +89,7 @@ test('a host counts its files, and names the directories that cannot be copied',
   const look = (...names: string[]) =>
     filesInventory({ directory: names.map((name) => `${data.folder}/${name}`) }, config);
   t.deepEqual(look('up/', 'new').directories, {
+    lacksRsync: false,
     missing: [`${data.folder}/new`],
     files: 2,
     bytes: 3,

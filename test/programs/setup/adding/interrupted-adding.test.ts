@@ -36,7 +36,7 @@ const STORIES: Readonly<Record<string, AddingStory>> = {
         c: withServers(server(REDIS)),
       },
     },
-    preparation: ['configure-standby', 'open-redis'],
+    preparation: ['configure-standby'],
   },
   'Redis in a new group': {
     agent: 'redis',

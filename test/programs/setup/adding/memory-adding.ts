@@ -14,7 +14,7 @@ import type {
   HostRequest,
 } from '../../../../services/setup/src/adding/adding-work.ts';
 import { catalogOf } from '../../../../services/setup/src/adding/own-inventory.ts';
-import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
+import { type Request, requestLine } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import type { Host, ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
 import type { VolumeRequest } from '../../../../services/setup/src/hosts/volume-request.ts';
@@ -97,6 +97,8 @@ function serve(world: AddingWorld, { host, request }: HostRequest, effect: Effec
 }
 
 function perform(world: AddingWorld, action: Action & { host: Host }, effect: Effect): void {
+  // These hosts have no servers that could restart.
+  if (action.kind === 'restart-all') return;
   // An order has its effect on the host that it names.
   const host = { ...action.host, ...('name' in action && { name: action.name }) };
   effect(host, action.kind, (machine) => {
@@ -169,7 +171,7 @@ function executorOn(world: AddingWorld): AddingExecutor {
       return failed(error.message);
     }
   }
-  async function twin({ host, command: [name], body }: Request) {
+  async function twin({ host, command: [name], body, input }: Request) {
     if (name === 'compare-config') return findingsOf(reach(host));
     if (name === 'take-config') return effect(host, 'configure-standby');
     if (name === 'volume-step') {
@@ -177,7 +179,7 @@ function executorOn(world: AddingWorld): AddingExecutor {
       if (step.kind === 'inspect') return volumeFactsOf(reach(host));
       return effect(host, step.kind, (machine) => takeVolumeStep(machine, step));
     }
-    const request = body as AddingRequest;
+    const request = (body ?? JSON.parse(input ?? '')) as AddingRequest;
     if (host.name === 'w' && request.kind === 'catalog')
       return catalogOn(world, 'w', request.agent);
     return (await answerOf(world, reach(host), request)) ?? serve(world, { host, request }, effect);
@@ -186,7 +188,10 @@ function executorOn(world: AddingWorld): AddingExecutor {
     ...basicsOn(moments),
     facts: async ({ name }) => factsOf(world, name),
     cluster: async () => world.view(),
-    request: (request) => run(() => twin(request)),
+    request(request) {
+      world.commandLines.push(requestLine(request));
+      return run(() => twin(request));
+    },
     pipe: (_from, to) => run(() => twin(to)),
     order: (host, order) => run(() => perform(world, { ...order, host }, effect)),
     act: (action) => run(() => 'host' in action && perform(world, action, effect)),

@@ -16,16 +16,15 @@ async function warningsOf(words: string, a: HostSketch, b: HostSketch, dryRun = 
   return lines.join('\n').match(/warning: .*/g) ?? [];
 }
 
-test('add-service warns of a mount on the hosts with neither a fence hook nor a working watchdog', async (t) => {
+test('add-service refuses a mount while a host has neither a fence hook nor a working watchdog', async (t) => {
   const mount = `${MOUNT}/dev/sdb`;
-  t.regex(
-    `${await warningsOf(mount, {}, {}, true)}`,
-    /killing .* cannot release .* on a, b: .*`koi-setup watchdog`, and make sure that demoteGrace/,
-  );
-  t.regex(
-    `${await warningsOf(mount, HOOK, { watchdog: WatchdogState.FAILED })}`,
-    / watchdog on b: /,
-  );
+  await t.throwsAsync(warningsOf(mount, {}, {}, true), {
+    message:
+      /killing .* cannot release .* on a, b: .*`koi-setup watchdog`, and make sure that demoteGrace/,
+  });
+  await t.throwsAsync(warningsOf(mount, HOOK, { watchdog: WatchdogState.FAILED }), {
+    message: / watchdog on b: /,
+  });
   t.deepEqual(await warningsOf(mount, HOOK, { watchdog: WatchdogState.IDLE }), []);
   t.deepEqual(await warningsOf('heartbeat/IPaddr2', {}, {}), []);
 });

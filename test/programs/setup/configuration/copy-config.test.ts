@@ -128,7 +128,7 @@ test('copy-config is named by status after an interruption at any step, and cont
     t.regex(await hosts.warnings(), /run `koi-setup copy-config db` again/);
     await Object.assign(hosts, { effectsMax: Number.POSITIVE_INFINITY }).type({ yes: true });
     t.deepEqual(Object.fromEntries(hosts.loaded), { a: 'new', b: 'new', c: 'new' });
-    t.is(await hosts.warnings(), '');
+    t.notRegex(await hosts.warnings(), /copy-config/);
   }
 });
 

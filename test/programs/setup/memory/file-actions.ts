@@ -15,6 +15,7 @@ import {
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import {
   withElectors,
+  withReceiver,
   withWatchdog,
 } from '../../../../services/setup/src/own-host/config-rewrite.ts';
 import { withTimes } from '../../../../services/setup/src/own-host/timing-section.ts';
@@ -98,7 +99,7 @@ export const FILE_ACTIONS: Twins = {
     if (withConfig) shell.effect('removing the certificate', () => disk.remove(CERTIFICATE));
     unpackBundle(shell, bundleFor(name, shell.source(from), withConfig));
   },
-  'move-authority'(shell, { from }) {
+  'copy-authority'(shell, { from }) {
     const { disk } = shell.machine;
     const source = shell.source(from).disk;
     disk.remove(`${PKI}.koi-copy`);
@@ -109,8 +110,33 @@ export const FILE_ACTIONS: Twins = {
       shell.effect(`unpacking pki/${path}`, () => disk.write(`${PKI}.koi-copy/${path}`, text));
     }
     shell.source(from);
-    putInPlace(shell, PKI, `${PKI}.koi-copy`);
+    for (const path of source.list(PKI).filter((one) => one !== 'ca.pem'))
+      shell.effect(`copying pki/${path}`, () =>
+        disk.write(`${PKI}/${path}`, disk.read(`${PKI}.koi-copy/${path}`)),
+      );
+    putInPlace(shell, `${PKI}/ca.pem`, `${PKI}.koi-copy/ca.pem`);
+    shell.effect('removing the stage', () => disk.remove(`${PKI}.koi-copy`));
+    sync(shell);
   },
+  'renew-all': (shell) => sync(shell),
+  'replace-tls'(shell, { from, files }) {
+    const bundle = bundleFor(shell.machine.name, shell.source(from), false);
+    const paths = files.map((file) => `/etc/koi/tls/${file}`);
+    unpack(shell, Object.fromEntries(paths.map((path) => [`${path}.new`, bundle[path] ?? ''])));
+    for (const path of paths) putInPlace(shell, path);
+    sync(shell);
+  },
+  'write-notify'(shell, { receiver, input }) {
+    const { disk } = shell.machine;
+    if (receiver === 'webhook')
+      shell.effect('writing the webhook', () => disk.store('/etc/koi/webhook', input));
+    const people = { webhook: 'file:/etc/koi/webhook', program: input, none: undefined }[receiver];
+    shell.effect('writing notify', () =>
+      disk.store(CONFIG_FILE, withReceiver(disk.read(CONFIG_FILE), people)),
+    );
+  },
+  'test-notify'() {},
+  'drop-slots'() {},
 
   'write-listen'(shell, { model }) {
     const { disk, name } = shell.machine;

@@ -1,5 +1,6 @@
 // Runs the stories of all commands in one process, because a start and the warming up take longer than most stories.
 import './add-host-stories.ts';
+import './certificate-stories.ts';
 import './continue-without-stories.ts';
 import './copy-services-stories.ts';
 import './init-stories.ts';

@@ -66,17 +66,13 @@ async function typeInit(
   return lines.join('\n');
 }
 
-const QUESTION =
-  /^b, c are virtual machines.*\n.*takes 9\.7 s instead of 2\.7 s\n.*Redis.*\n.*yes or no/m;
-const ADVICE = /^note: b, c are virtual machines.*`koi-setup set-times virtual`/m;
+const CHOICE = /^b, c are virtual machines, so koi uses longer .*takes 9\.7 s instead of 2\.7 s/m;
 
 for (const [title, virtual, answer, options, preset, says] of [
-  ['a person takes the offer', 'bc', 'yes', {}, 'virtual', QUESTION],
-  ['Enter takes it', 'bc', '\n', {}, 'virtual', QUESTION],
-  ['a person declines it', 'bc', 'no', {}, 'default', QUESTION],
-  ['a script gets advice', 'bc', undefined, {}, 'default', ADVICE],
-  ['--times answers the question', 'bc', 'yes', { times: 'fast' }, 'fast', undefined],
-  ['real machines get no offer', '', 'yes', {}, 'default', undefined],
+  ['a person gets the longer ones', 'bc', '', {}, 'virtual', CHOICE],
+  ['so does a script', 'bc', undefined, {}, 'virtual', CHOICE],
+  ['--times overrides that', 'bc', '', { times: 'fast' }, 'fast', undefined],
+  ['real machines keep the default', '', '', {}, 'default', undefined],
 ] as const) {
   test(`init, times: ${title}`, async (t) => {
     const world = blankHosts(virtual);
@@ -87,17 +83,23 @@ for (const [title, virtual, answer, options, preset, says] of [
   });
 }
 
-test('init, times: Ctrl-C at the question changes nothing, and a dry run does not ask', async (t) => {
-  const world = blankHosts('bc');
-  await t.throwsAsync(typeInit(world, ''), { message: 'nothing was changed' });
-  t.regex(await typeInit(world, '', { dryRun: true }), /note: b, c are virtual/);
+test('init asks for a receiver once, and changes nothing if the answer is none of the choices', async (t) => {
+  const world = blankHosts('');
+  await t.throwsAsync(typeInit(world, 'ops@example.org'), { message: /must be a webhook's URL/ });
+  t.notRegex(await typeInit(world, 'none', { dryRun: true }), /Where should/);
   t.deepEqual(world.moments.trace, []);
+  const said = await typeInit(world, 'https://chat.example/hunter2');
+  t.regex(said, /Where should it send notifications.*sends a test message/s);
+  t.notRegex(said, /hunter2/);
+  for (const name of 'abc')
+    t.is(world.host(name).disk.read('/etc/koi/webhook'), 'https://chat.example/hunter2');
+  t.notRegex(await typeInit(world, 'none'), /Where should/);
 });
 
 test('init, times: a cluster that has started keeps its times', async (t) => {
   const world = blankHosts('bc');
-  await typeInit(world, undefined);
-  t.regex(await typeInit(world, 'yes'), ADVICE);
+  await typeInit(world, undefined, { times: 'default' });
+  t.notRegex(await typeInit(world, ''), CHOICE);
   await t.throwsAsync(typeInit(world, undefined, { times: 'virtual' }), {
     message:
       '--times cannot be applied: the cluster is already running, and a does not use the preset virtual',

@@ -89,7 +89,7 @@ finds('runners keep the old list', /runners that run with the leader's list: d, 
 });
 
 finds('the CA is removed with its host', /no host has the whole CA/, {
-  type: spoiled(removeHost, without('move-authority'), ['a'], {}),
+  type: spoiled(removeHost, without('copy-authority'), ['a'], {}),
 });
 
 finds('the only host with the data is dropped', /no host of the cluster has the confirmed/, {

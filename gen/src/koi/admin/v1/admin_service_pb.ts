@@ -1767,7 +1767,8 @@ export const AdminService: GenService<{
   /**
    * Makes a runner master, after the present master is demoted. If the runner cannot become master, the call is refused and
    * nothing is touched. Ends manual mode. Repeating the call while it is in force changes nothing. A switchover that turns
-   * out to be slow is given up later, and Cluster.given_up has the reason.
+   * out to be slow is given up later, and Cluster.given_up has the reason. RUNNER_IN_USE, here and in DemoteMaster and
+   * StopRunner: the master would destroy data by stepping down (PREVENTS_STEP_DOWN).
    *
    * @generated from rpc koi.admin.v1.AdminService.PromoteRunner
    */

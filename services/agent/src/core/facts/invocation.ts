@@ -40,6 +40,10 @@ export interface Invocation {
   /** Absent: the service is in no group. */
   readonly group?: string;
   readonly members: readonly Member[];
+  /** Their addresses are as in koi.yaml, and so may be names. */
+  readonly electors: readonly Member[];
+  /** The addresses to which the group's services send clients, such as its virtual addresses. */
+  readonly clientAddresses: readonly string[];
   /** The state of the host, such as `master` or `stopped`. */
   readonly state: string;
   readonly isPromoted: boolean;

@@ -35,6 +35,8 @@ export const ON_A: Invocation = {
   isKept: true,
   commits: 'available',
   firstHost: 'a',
+  electors: [],
+  clientAddresses: [],
   acceptedLoss: undefined,
   readReplicas: [],
   delay: 0,

@@ -25,7 +25,7 @@ const IDLE: FilesSnapshot = {
   directories: [DIRECTORY],
   mark: { ...NO_MARK, epoch: 4, number: 10 },
   fault: undefined,
-  outdatedRsync: undefined,
+  mayLose: [],
   service: 'files',
   stateDirectory: '/state',
   filesAside: { last: 0, other: 0 },

@@ -5,6 +5,7 @@ import { ASIDE_CHECK } from '@koi/lib/protocol/service-health';
 import { type Check, checkOf } from '../../core/facts/check.ts';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
+import { howToAccept } from '../../core/rules/accepted-losses.ts';
 import { firstHostChecks } from '../../core/rules/first-host.ts';
 import type { Directory, FilesSituation, Following, Serving } from './snapshot.ts';
 import { incompleteOf, tokensIn, valueFor, whyIncomplete } from './value.ts';
@@ -72,19 +73,26 @@ function describeOwners({ mark, invocation }: FilesSituation): string | undefine
   return `this host has no ${names.join(' and no ')}, so some files have only a numeric owner or group: ${remedy}`;
 }
 
-function describeRisk(fragile: readonly string[]): string | undefined {
-  if (fragile.length === 0) return undefined;
-  const fits = (_: string, index: number) => fragile.slice(0, index).join().length < NAMES_LENGTH;
-  const named = fragile.slice(0, NAMES_LENGTH).filter(fits);
-  const more = fragile.length - named.length;
+/** Describes the data whose copies can be inconsistent, except the kinds in `mayLose`. Undefined if there are none. */
+export function describeRisk(
+  directories: readonly Directory[],
+  mayLose: readonly string[],
+): string | undefined {
+  const open = directories
+    .flatMap(({ fragile }) => fragile)
+    .filter(({ kind }) => !mayLose.includes(kind));
+  if (open.length === 0) return undefined;
+  const paths = open.slice(0, NAMES_LENGTH).map(({ path }) => path);
+  const named = paths.filter((_, index) => paths.slice(0, index).join().length < NAMES_LENGTH);
+  const more = open.length - named.length;
   const names = `${named.join(', ')}${more > 0 ? ` and ${more} more (listed in koi-runner's log)` : ''}`;
-  const copies = fragile.length === 1 ? 'copy' : 'copies';
-  const remedy = 'Such data needs a mirrored disk: see guides/drbd.md in the manual';
-  return `the ${copies} of ${names} can be inconsistent after a power cut. ${remedy}`;
+  const kinds = [...new Set(open.map(({ kind }) => kind))].join(' and ');
+  const remedy = `Put such data on a mirrored disk with the agent drbd, exclude it, ${howToAccept(kinds)}`;
+  return `a failover can corrupt ${names}, because its files are copied one by one. ${remedy}`;
 }
 
-/** Returns the lines of a dry run about one directory. */
-export function describePlan(directory: Directory, invocation: Invocation): readonly string[] {
+/** Returns the line of a dry run about one directory. */
+export function describePlan(directory: Directory, invocation: Invocation): string {
   const { path, exists, files, key } = directory;
   const { host, firstHost, master, value } = invocation;
   const source = (value === '' && firstHost) || master?.name || host;
@@ -95,16 +103,12 @@ export function describePlan(directory: Directory, invocation: Invocation): read
     source === host
       ? `it will be copied from this host to the other hosts${tokensIn(value).has(key) ? ', if it is complete' : ''}`
       : `it will become a copy of the directory on ${source}, and files that differ will be set aside`;
-  return [`${here}: ${plan}`, ...directory.fragile.map((one) => `warning: ${describeRisk([one])}`)];
+  return `${here}: ${plan}`;
 }
 
 /** The checks of every role. `missing`: a directory that the master cannot adopt. */
 function commonChecks(situation: FilesSituation, missing?: string): readonly Check[] {
-  const { now, fault, outdatedRsync, invocation } = situation;
-  const outdated =
-    outdatedRsync &&
-    `with rsync ${outdatedRsync}, ` +
-      'a user who changes symbolic links on a standby can make root write to other directories: install rsync 3.5';
+  const { now, fault, invocation } = situation;
   const refusal = fault ?? firstOf(situation, (one) => one.refusal) ?? missing;
   return [
     checkOf('can-copy', 'failed', refusal, now),
@@ -116,7 +120,6 @@ function commonChecks(situation: FilesSituation, missing?: string): readonly Che
       invocation.isPromoted ? undefined : 'serving',
     ),
     checkOf(ASIDE_CHECK, 'warning', describeAside(situation), now),
-    checkOf('rsync-version', 'warning', outdated, now),
     ...firstHostChecks(invocation, now),
   ];
 }
@@ -139,12 +142,7 @@ function masterChecks(situation: FilesSituation): readonly Check[] {
   return [
     checkOf('has-all-files', 'failed', loss, now, 'serving'),
     ...commonChecks(situation, missing),
-    checkOf(
-      'plain-files',
-      'warning',
-      describeRisk(directories.flatMap(({ fragile }) => fragile)),
-      now,
-    ),
+    checkOf('plain-files', 'failed', describeRisk(directories, situation.mayLose), now),
     checkOf('sees-changes', 'warning', delay, now),
   ];
 }

@@ -5,6 +5,12 @@ import type { CallFacts, CallMemory, Outcome } from '../../core/facts/call-memor
 import type { Master } from '../../core/facts/invocation.ts';
 import type { Lack, Mark } from './mark.ts';
 
+/** R9: data whose copy can be inconsistent. `kind` is the word for them in the setting `may-lose`. */
+export interface Fragile {
+  readonly kind: 'sqlite' | 'git' | 'maildir' | 'server-data';
+  readonly path: string;
+}
+
 /** One directory of this host. */
 export interface Directory {
   readonly path: string;
@@ -19,7 +25,7 @@ export interface Directory {
   readonly files: number | undefined;
   readonly exists: boolean;
   /** R9: the databases, repositories and mailboxes inside, whose copies can be inconsistent. */
-  readonly fragile: readonly string[];
+  readonly fragile: readonly Fragile[];
   /** Why some changes are not noticed at once. */
   readonly unwatched: string | undefined;
 }
@@ -62,8 +68,8 @@ export interface FilesSnapshot {
   readonly mark: Mark;
   /** What keeps this host from copying or being copied, with the remedy. */
   readonly fault: string | undefined;
-  /** The version of an rsync that a local user can lead astray. */
-  readonly outdatedRsync: string | undefined;
+  /** The setting `may-lose`. */
+  readonly mayLose: readonly string[];
   readonly service: string;
   /** Where the mark is. */
   readonly stateDirectory: string;

@@ -1,6 +1,7 @@
 // The checks that only MariaDB and MySQL have. Each says what is wrong and what helps.
 import type { Instant } from '@koi/lib/base/time';
 import type { Check } from '../../core/facts/check.ts';
+import { howToAccept } from '../../core/rules/accepted-losses.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import type { UnseenStandby } from './unseen-standbys.ts';
 
@@ -23,8 +24,9 @@ export interface MysqlFacts {
   readonly shutOut: readonly string[];
   /** Of a primary: the standbys that may follow it, but do not answer its agent. */
   readonly unseen: readonly UnseenStandby[] | undefined;
-  /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
+  /** Events that stay disabled since their last state is not known. */
   readonly unknownEvents: readonly string[];
+  /** Of a primary: tables that are not InnoDB, unless their loss is accepted. */
   readonly unsafeTables: readonly string[];
   /** Of a primary during an import past its binary log: the connections that may be importing. */
   readonly importers: readonly string[] | undefined;
@@ -119,7 +121,7 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     failure: ({ refusal }) =>
       refusal &&
       `it cannot confirm commits, because the primary refuses its account: ${refusal}. ` +
-        "koi restores that account for the host '%': drop any other account with the same name",
+        'koi restores that account: drop any other account with the same name',
   },
   {
     name: 'sees-standbys',
@@ -180,12 +182,12 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
   },
   {
     name: 'has-safe-tables',
-    isWarning: true,
     failure: ({ unsafeTables }) =>
       ifAny(
         unsafeTables,
         (names) =>
-          `${names} may differ between hosts after a restart, or prevent a copy: convert it to InnoDB`,
+          `a failover may lose or corrupt rows of ${names}, whose storage engine has no transactions. ` +
+          `Run ALTER TABLE ... ENGINE = InnoDB, ${howToAccept('non-innodb-tables')}`,
       ),
   },
 ];

@@ -21,7 +21,7 @@ const PRIMARY: ServerTraits = {
   hasTls: true,
   version: '10.11.19-MariaDB',
   connectionsUsed: 200,
-  listensEverywhere: true,
+  addresses: ['*'],
   plugins: PLUGINS,
 };
 
@@ -68,7 +68,8 @@ const ROWS: readonly (readonly [string, Partial<ServerTraits>, Partial<Needs>, s
   ],
   ['lacks an engine', { plugins: PLUGINS.slice(0, 1) }, {}, 'ARCHIVE fails'],
   ['lacks a library', {}, { lackedLibraries: ['udf.so'] }, 'udf.so fails'],
-  ['listens on one address', { listensEverywhere: false }, {}, 'bind_address warns'],
+  ['listens on one address', { addresses: ['192.0.2.9'] }, {}, 'bind_address warns'],
+  ['lacks the virtual address', { addresses: ['192.0.2.2'] }, {}, 'bind_address fails'],
 ];
 
 for (const [title, own, needs, found] of ROWS) {
@@ -77,6 +78,7 @@ for (const [title, own, needs, found] of ROWS) {
       own: { ...PRIMARY, ...own },
       primary: PRIMARY,
       primaryName: 'a',
+      clientAddresses: ['192.0.2.9'],
       needs: { accounts: [], lackedLibraries: [], ...needs },
     });
     t.is(

@@ -2,10 +2,12 @@
 import {
   bothValues,
   COPY_AND_RESTART,
+  countNetworkAddresses,
   type Difference,
   isOlder,
   shortened,
 } from '../../core/rules/differences.ts';
+import { missesClients } from '../../core/rules/listening.ts';
 import { withPrimaryWarnings } from '../../core/rules/turned-roles.ts';
 
 /** What a running server reports. Every host can read this of every other. */
@@ -16,7 +18,8 @@ export interface ServerTraits {
   readonly version: string;
   /** The most connections that it has had at once. */
   readonly connectionsUsed: number;
-  readonly listensEverywhere: boolean;
+  /** The addresses on which it listens. */
+  readonly addresses: readonly string[];
   /** The active plugins. */
   readonly plugins: readonly { readonly name: string; readonly type: string }[];
 }
@@ -33,6 +36,8 @@ export interface Servers {
   readonly primary: ServerTraits;
   readonly primaryName: string;
   readonly needs: Needs;
+  /** The addresses to which the group's services send clients. */
+  readonly clientAddresses?: readonly string[];
 }
 
 /** Whether a variable's value on this standby (`here`) would turn away clients that the primary (`there`) serves. */
@@ -127,7 +132,13 @@ function releaseOf({ version }: ServerTraits): string {
   return /^\d+\.\d+\.\d+/.exec(version)?.[0] ?? '';
 }
 
-function ofHost({ own, primary, primaryName, needs }: Servers): readonly Difference[] {
+function ofHost({
+  own,
+  primary,
+  primaryName,
+  needs,
+  clientAddresses,
+}: Servers): readonly Difference[] {
   const libraries = needs.lackedLibraries.map((library) => ({
     name: shortened(library),
     turnsAway: true,
@@ -142,14 +153,13 @@ function ofHost({ own, primary, primaryName, needs }: Servers): readonly Differe
         text: `${primaryName} offers TLS, but this server does not`,
         remedy: 'Give this server a certificate',
       },
-    // Clients may use nothing but its own address.
-    primary.listensEverywhere &&
-      !own.listensEverywhere && {
-        name: 'bind_address',
-        turnsAway: false,
-        text: `${primaryName} listens on all addresses, but this server listens on only some`,
-        remedy: 'Set bind_address to *',
-      },
+    countNetworkAddresses(own.addresses) < countNetworkAddresses(primary.addresses) && {
+      name: 'bind_address',
+      // Clients may not use the primary's other addresses.
+      turnsAway: missesClients(own.addresses, primary.addresses, clientAddresses),
+      text: `${primaryName} listens on more addresses than this server`,
+      remedy: 'Make sure that bind_address is alike on both hosts, and run koi-admin restart',
+    },
     // An upgrade passes through this state.
     isOlder(releaseOf(own), releaseOf(primary)) && {
       name: 'version',

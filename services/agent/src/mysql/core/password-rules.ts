@@ -37,3 +37,7 @@ export function deniedRemedy(password: string, file: string): string {
       : `On this host, the password has ${unseen}`;
   return `Put the same password into ${file} on all hosts. ${hint}`;
 }
+
+/** The remedy for a login that may have been denied because of the address that it came from. */
+export const ADDRESS_REMEDY =
+  'If this host connects from an address that koi does not know, add that address to the "peer-addresses" setting';

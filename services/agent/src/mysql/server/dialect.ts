@@ -27,8 +27,8 @@ export interface Dialect {
   /** Shows its connections to all sources. */
   readonly showChannels: string;
   /**
-   * The SQL for the columns `logged`, `applied`, `purged`, `writer`, `hasTls`, `isOffline` and `marked` of the server's
-   * status.
+   * The SQL for the columns `logged`, `applied`, `purged`, `writer`, `hasTls`, `provesItself`, `isOffline` and `marked`
+   * of the server's status.
    */
   readonly columns: string;
   /** Lists InnoDB's tables, also to an account without rights on them. */
@@ -43,8 +43,10 @@ export interface Dialect {
   readonly peerRights: string;
   /** The table with the password, the lock, the limits and the global rights of each account. */
   readonly accountTable: string;
-  /** The condition that an account has the right and the explicit options of `standbyAccountStatements`. */
+  /** The condition that an account has the right and the explicit options of a user koi-HOST in `accountStatements`. */
   readonly standbyAccountOptions: string;
+  /** What the accounts koi-HOST require of a connection. MariaDB may have no certificate. */
+  readonly standbysRequire: 'ssl' | 'none';
   /**
    * Whether koi has to turn `super_read_only` off to change an account on a standby. Administrators can write
    * meanwhile, so koi does that only if it must.
@@ -113,7 +115,8 @@ export const MARIADB: Dialect = {
   source: { change: 'change master to', prefix: 'master', byGtid: 'use_gtid = slave_pos' },
   showChannels: 'show all slaves status',
   columns: `@@global.gtid_binlog_state logged, @@global.gtid_slave_pos applied, @@global.server_id writer,
-    '' purged, @@have_ssl = 'YES' hasTls, 0 isOffline, @@replicate_events_marked_for_skip marked`,
+    '' purged, @@have_ssl = 'YES' hasTls, @@have_ssl = 'YES' and @@ssl_cert is null provesItself,
+    0 isOffline, @@replicate_events_marked_for_skip marked`,
   innodbTables: 'information_schema.innodb_sys_tables',
   unlimited: `set max_statement_time = 0, ${UNLIMITED}`,
   lacksLog: 1236,
@@ -125,9 +128,10 @@ export const MARIADB: Dialect = {
   accountTable: 'mysql.global_priv',
   // Bit 19 is REPLICATION SLAVE. An option that nobody has set has no key.
   standbyAccountOptions: `user in (select user from mysql.global_priv
-    where host = '%' and user like 'koi-%' and json_value(priv, '$.access') & 1 << 19
+    where user like 'koi-%' and json_value(priv, '$.access') & 1 << 19
     and (json_contains(priv, '{"password_lifetime":0,"ssl_type":0,"max_questions":0,"max_connections":0}')
       and not json_exists(priv, '$.max_updates') or ${STANDBY_ACCOUNT_WITHOUT_OPTIONS}))`,
+  standbysRequire: 'none',
   opensForAccounts: false,
   withoutLockWait: (query) => `set statement lock_wait_timeout = 0 for ${query}`,
   account: (name, password, rights) => [
@@ -151,7 +155,7 @@ export const MYSQL: Dialect = {
   source: { change: 'change replication source to', prefix: 'source', byGtid: 'auto_position = 1' },
   showChannels: 'show replica status',
   columns: `@@global.gtid_executed logged, '' applied, @@global.gtid_purged purged, @@server_uuid writer,
-    1 hasTls, @@offline_mode isOffline, 'REPLICATE' marked`,
+    1 hasTls, 0 provesItself, @@offline_mode isOffline, 'REPLICATE' marked`,
   innodbTables: 'information_schema.innodb_tables',
   unlimited: `set max_execution_time = 0, big_tables = 0, ${UNLIMITED}`,
   lacksLog: 13114,
@@ -162,6 +166,7 @@ export const MYSQL: Dialect = {
   accountTable: 'mysql.user',
   standbyAccountOptions: `repl_slave_priv = 'Y' and password_lifetime = 0
     and password_reuse_history = 0 and password_reuse_time = 0`,
+  standbysRequire: 'ssl',
   opensForAccounts: true,
   // Its shortest lock_wait_timeout is a second.
   withoutLockWait: (query) => query.replace('select', 'select /*+ max_execution_time(200) */'),

@@ -2,8 +2,9 @@
 // server: a step asks, or gets its facts as arguments.
 
 import { createHash } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasCode } from '@koi/lib/base/caught-error';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { Position } from '../../core/facts/position.ts';
@@ -14,18 +15,27 @@ import { BootFiles } from '../../io/boot-files.ts';
 import { Crashes } from '../../io/crashes.ts';
 import type { Agent } from '../../io/database.ts';
 import type { KeptConnection } from '../../io/kept-connection.ts';
-import { replaceDurably, textOf } from '../../io/owned-files.ts';
+import { ListeningWatch } from '../../io/listening-watch.ts';
+import { replaceDurably, textOf, writtenAt } from '../../io/owned-files.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
-import { processesNamed, processText } from '../../io/server-processes.ts';
+import { processesNamed, processText, runsReplacedProgram } from '../../io/server-processes.ts';
 import { STANDBY_IDS } from '../core/mariadb-gtids.ts';
-import { deniedRemedy } from '../core/password-rules.ts';
+import { ADDRESS_REMEDY, deniedRemedy } from '../core/password-rules.ts';
 import { type Role, roleIn, roleText } from '../core/role-text.ts';
+import { AdmittedAddresses } from './admitted-addresses.ts';
 import type { Dialect } from './dialect.ts';
 import { type Connect, connectDriver } from './driver.ts';
 import { askPlaces, findProgram, type MysqlPlaces, placesIn } from './places.ts';
 import { queryServerStatus, type ServerStatus } from './questions.ts';
 import { ServerFlags } from './server-flags.ts';
-import { ERRORS, errorNumberOf, keptSession, MysqlSession, type Statement } from './session.ts';
+import {
+  ERRORS,
+  errorNumberOf,
+  keptSession,
+  lacksTls,
+  MysqlSession,
+  type Statement,
+} from './session.ts';
 import type { Settings } from './settings.ts';
 import { TableSurvey } from './table-survey.ts';
 
@@ -84,6 +94,8 @@ export class MysqlInstance {
   );
   /** By name: the state of each account when koi last set it. */
   readonly accounts = new Map<string, string>();
+  readonly admitted = new AdmittedAddresses(this);
+  readonly listening = new ListeningWatch('bind_address');
   protected readonly connect: Connect = connectDriver;
   readonly #peers = new Map<string, KeptConnection<MysqlSession>>();
   readonly #hasTls = new Map<string, boolean>();
@@ -163,6 +175,18 @@ export class MysqlInstance {
     return this.#process;
   }
 
+  /** Whether the server's program has been replaced since its start, as by an upgrade of its package. */
+  get hasReplacedProgram(): boolean {
+    try {
+      return runsReplacedProgram(this.process);
+    } catch (error) {
+      if (!hasCode(error, 'EACCES')) throw error;
+      // Red Hat's mysqld has a capability, so only root may look at its process. It creates its socket at its start.
+      const { ctimeMs } = statSync(this.program(this.dialect.program));
+      return existsSync(this.places.socket) && ctimeMs > writtenAt(this.places.socket);
+    }
+  }
+
   /** The `server_id` that is derived from this host's name. */
   get hostId(): number {
     return (
@@ -229,9 +253,13 @@ export class MysqlInstance {
     try {
       return await this.#logIn(host, user);
     } catch (error) {
-      if (!(error instanceof Refusal) || errorNumberOf(error) !== ERRORS.denied) throw error;
-      const remedy = deniedRemedy(this.settings.password, this.settings.passwordFile);
-      throw new Refusal(`${error.message}. ${remedy}`, { cause: error });
+      const number = error instanceof Refusal ? errorNumberOf(error) : undefined;
+      if (number !== ERRORS.denied && number !== ERRORS.hostNotAdmitted) throw error;
+      const remedy =
+        number === ERRORS.denied
+          ? `${deniedRemedy(this.settings.password, this.settings.passwordFile)}. ${ADDRESS_REMEDY}`
+          : ADDRESS_REMEDY;
+      throw new Refusal(`${messageOf(error)}. ${remedy}`, { cause: error });
     }
   }
 
@@ -253,8 +281,6 @@ export class MysqlInstance {
     const secure = { ...plain, ssl: { rejectUnauthorized: false } };
     const open = (options: typeof plain) =>
       MysqlSession.open(options, [this.dialect.unlimited], this.connect);
-    const lacksTls = (error: unknown) =>
-      error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT');
     if (this.#hasTls.get(host) ?? this.dialect.name === 'MySQL')
       return await open(secure).catch((error) =>
         lacksTls(error) ? open(plain) : Promise.reject(error),

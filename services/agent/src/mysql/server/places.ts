@@ -154,11 +154,16 @@ export async function askValues(
  * per line, which `placesIn` parses.
  */
 export async function askPlaces(settings: Settings, dialect: Dialect): Promise<string> {
-  const values = await askValues(settings, dialect, PLACE_OPTIONS);
+  const [skipsNetworking, ...values] = await askValues(settings, dialect, [
+    'skip-networking',
+    ...PLACE_OPTIONS,
+  ]);
   const options = await optionsOf(settings, dialect);
   const configured = (name: string) => optionNamed(options, name)?.value ?? '';
   // With --help, MySQL ignores the configured log.
   if (values[2] === 'stderr') values[2] = configured('log-error');
+  // koi needs TCP, but a server that had none must not get more than the addresses that koi adds.
+  if (skipsNetworking === 'TRUE') values[PLACE_OPTIONS.indexOf('bind-address')] = '127.0.0.1';
   if (turnsLogOff(options)) values[PLACE_OPTIONS.indexOf('log-bin')] = '';
   const text = `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
   const earlier = leavesLogUnnamed(options) ? earlierLogNames(placesIn(text)) : [];

@@ -23,6 +23,8 @@ const State = v.object({
   /** Its own name in GTIDs. */
   writer: v.pipe(v.string(), v.regex(/^[0-9a-f-]{1,36}$/)),
   hasTls: Flag,
+  /** It has made its own certificate, as MariaDB does from 11.4 on. A client can verify that one by its password. */
+  provesItself: Flag,
   /** It admits only administrators. */
   isOffline: Flag,
   /** The files that list its binary logs and its relay logs. */

@@ -1,5 +1,5 @@
 // A connection to a MariaDB or MySQL server. Its answers are data, and are validated (A2).
-import { messageOf } from '@koi/lib/base/caught-error';
+import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { type ConnectionOptions, escape as quoted } from 'mysql2/promise';
 import * as v from 'valibot';
@@ -244,4 +244,9 @@ export function keptSession(open: () => Promise<MysqlSession>): KeptConnection<M
     open: async (onEnd) => (await open()).watch(onEnd),
     afterSilence: 'reconnect',
   });
+}
+
+/** Whether a login with TLS has failed because the server does not offer it. */
+export function lacksTls(error: unknown): boolean {
+  return error instanceof Error && hasCode(error.cause, 'HANDSHAKE_NO_SSL_SUPPORT');
 }

@@ -2,12 +2,19 @@
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { RepeatedProbe } from '../../io/repeated-probe.ts';
+import { now } from '../../io/waiting.ts';
 import { literal, type MysqlSession, Text } from './session.ts';
 
 const SURVEY_EVERY: Duration = 600_000;
 
-/** The interval of the survey while it finds such tables, and so causes a warning. */
+/** The interval of the survey while it finds such tables, and so fails a check. */
 const RETRY_EVERY: Duration = 30_000;
+
+/** After a table has been created or altered, the pause is this multiple of the survey's duration, or the minimum. */
+const AFTER_A_CHANGE = { factor: 50, min: 2_000 };
+
+/** The number of surveys after such a change. The server counts a statement at its start, so one may be too early. */
+const ROUNDS = 2;
 
 const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
@@ -49,6 +56,9 @@ export async function unsafeTableInUse(session: MysqlSession): Promise<string | 
  */
 export class TableSurvey {
   readonly #probe: RepeatedProbe;
+  #tableChanges = '';
+  #roundsDue = 0;
+  #duration: Duration = 0;
   /** Some tables that are not InnoDB. */
   unsafe: readonly string[] = [];
 
@@ -62,11 +72,19 @@ export class TableSurvey {
     );
   }
 
-  refresh(): void {
-    void this.#probe.refresh(this.unsafe.length > 0 ? RETRY_EVERY : SURVEY_EVERY);
+  /** `tableChanges` is a text that changes with each statement that defines a table. */
+  refresh(tableChanges = this.#tableChanges): void {
+    if (tableChanges !== this.#tableChanges) this.#roundsDue = ROUNDS;
+    this.#tableChanges = tableChanges;
+    const usual = this.unsafe.length > 0 ? RETRY_EVERY : SURVEY_EVERY;
+    const soon = Math.max(AFTER_A_CHANGE.min, AFTER_A_CHANGE.factor * this.#duration);
+    void this.#probe.refresh(this.#roundsDue > 0 ? Math.min(soon, usual) : usual);
   }
 
   async #survey(session: MysqlSession): Promise<void> {
+    const start = now();
+    this.#roundsDue -= 1;
     this.unsafe = await someTables(session, IS_UNSAFE, SURVEY_EVERY);
+    this.#duration = now() - start;
   }
 }

@@ -11,16 +11,27 @@ import { literal, type MysqlSession, type Statement, Text } from '../server/sess
 import type { MysqlServer } from './flavor.ts';
 
 /**
- * The hosts of anonymous accounts that do not lock koi out. The server prefers an anonymous account for any other host
- * to `koi@%`, and `mariadb-install-db` creates one.
+ * The hosts of anonymous accounts that do not lock koi out. The server may prefer an anonymous account for any other
+ * host to koi's, and `mariadb-install-db` creates one.
  */
 const HARMLESS_HOSTS = ['', 'localhost', '%'];
 const LOCKS_OUT = `user = '' and host not in (${HARMLESS_HOSTS.map(literal).join(', ')})`;
 
-/** Whether this is an anonymous account for a specific host, which the server would prefer to `koi@%` at a login. */
-export function locksKoiOut({ user, host }: Pick<Account, 'user' | 'host'>): boolean {
+/** Whether this is an anonymous account for a specific host, which the server may prefer to koi's at a login. */
+export function locksKoiOut({ user, host }: AccountName): boolean {
   return user === '' && !HARMLESS_HOSTS.includes(host);
 }
+
+export type AccountName = Pick<Account, 'user' | 'host'>;
+
+/** The SQL condition for the hosts of koi's accounts: a single address, or any address, as 0.3.0 stored them. */
+const OWN_HOST = "(host = '%' or host rlike '^([0-9.]+|[0-9a-f]*:[0-9a-f:.]*)$')";
+
+/** The SQL condition that selects the accounts with which other hosts log in as koi. */
+export const PEER_ACCOUNTS = `user = 'koi' and ${OWN_HOST}`;
+
+/** The host of an account that has to exist before koi knows the address for it. No client has this address. */
+const NO_ADDRESS = '0.0.0.0';
 
 /** MySQL allows 32 characters in the name of a user. */
 export const HOST_NAME_MAX = 28;
@@ -47,136 +58,182 @@ export function standbyAccountCondition(dialect: Dialect, reserved: readonly str
     ...reserved.map((user) => `user = ${literal(user)}`),
     dialect.standbyAccountOptions,
   ];
-  return `user like 'koi-%' and host = '%' and (${signs.join(' or ')})`;
+  return `user like 'koi-%' and ${OWN_HOST} and (${signs.join(' or ')})`;
 }
 
-/**
- * Queries which of koi's accounts koi-HOST exist on the server, and returns their user names. `form` may rewrite the
- * query.
- */
-export async function existingStandbyUsers(
+/** Queries koi's accounts koi-HOST on the server. `form` may rewrite the query. */
+export function standbyAccounts(
   { dialect, invocation }: MysqlInstance,
   session: MysqlSession,
   form?: (query: string) => string,
+): Promise<readonly AccountName[]> {
+  return accountsOf(session, standbyAccountCondition(dialect, reservedUsers(invocation)), form);
+}
+
+/** Queries the user names of koi's accounts koi-HOST on the server. `form` may rewrite the query. */
+export async function existingStandbyUsers(
+  instance: MysqlInstance,
+  session: MysqlSession,
+  form?: (query: string) => string,
 ): Promise<readonly string[]> {
-  const condition = standbyAccountCondition(dialect, reservedUsers(invocation));
-  return (await accountsOf(session, condition, form)).map(({ user }) => user);
+  return [...new Set((await standbyAccounts(instance, session, form)).map(({ user }) => user))];
 }
 
 /** Formats an account for SQL, as 'user'@'host'. */
-export function accountName({ user, host }: Pick<Account, 'user' | 'host'>): string {
+export function accountName({ user, host }: AccountName): string {
   return `${literal(user)}@${literal(host)}`;
-}
-
-function ownAccountStatements({ dialect, settings }: MysqlInstance): readonly Statement[] {
-  return [
-    ...dialect.account('koi@localhost', settings.password, 'all'),
-    'grant grant option on *.* to koi@localhost',
-    ...dialect.account("koi@'%'", settings.password, dialect.peerRights),
-  ];
 }
 
 /**
  * Returns the statement DROP USER IF EXISTS for an account. koi also runs it before a creation: the server may still
  * know an account that a dump has removed from its table, and then refuses to create it.
  */
-export function dropStatement(account: Pick<Account, 'user' | 'host'>): string {
+export function dropStatement(account: AccountName): string {
   return `drop user if exists ${accountName(account)}`;
 }
 
-/**
- * Returns the statements that create or reset a synchronous standby's replication account.
- * `Dialect.standbyAccountOptions` recognises the result, so change both together.
- */
-export function standbyAccountStatements(
-  { dialect, settings }: MysqlInstance,
-  user: string,
-): readonly Statement[] {
-  const name = accountName({ user, host: '%' });
-  return [
-    ...dialect.account(name, settings.password, 'replication slave'),
-    `alter user ${name} require none with max_queries_per_hour 0 max_connections_per_hour 0 max_user_connections 0`,
-  ];
+function isAmong(accounts: readonly AccountName[], { user, host }: AccountName): boolean {
+  return accounts.some((one) => one.user === user && one.host === host);
 }
 
 /**
- * Returns the init file's statements that set up koi's accounts, in MySQL also those of the standbys. The server
- * executes them before it admits a client.
+ * Returns the accounts that one of koi's users should have: one for each address of its host, or of all hosts for the
+ * user koi. While koi does not know all of these addresses, the `present` accounts stay.
  */
-export function accountStatementsAtStart(instance: MysqlInstance): readonly Statement[] {
+export function wantedAccounts(
+  { admitted }: MysqlInstance,
+  user: string,
+  present: readonly AccountName[] = [],
+): readonly AccountName[] {
+  const host = user === 'koi' ? undefined : user.slice(synchronousStandbyUser('').length);
+  const kept = admitted.areKnown(host) ? [] : present.filter((one) => one.user === user);
+  const hosts = new Set([
+    ...(user === 'koi' ? ['localhost'] : []),
+    ...admitted.of(host),
+    ...kept.map((one) => one.host),
+  ]);
+  return (hosts.size > 0 ? [...hosts] : [NO_ADDRESS]).map((one) => ({ user, host: one }));
+}
+
+/**
+ * Returns the statements that create or reset one of koi's accounts. `Dialect.standbyAccountOptions` recognises the
+ * result for a user koi-HOST, so change both together.
+ */
+export function accountStatements(
+  { dialect, settings: { password } }: MysqlInstance,
+  account: AccountName,
+): readonly Statement[] {
+  const name = accountName(account);
+  if (account.host === 'localhost')
+    return [...dialect.account(name, password, 'all'), `grant grant option on *.* to ${name}`];
+  if (account.user === 'koi') return dialect.account(name, password, dialect.peerRights);
+  const limits = 'max_queries_per_hour 0 max_connections_per_hour 0 max_user_connections 0';
+  return [
+    ...dialect.account(name, password, 'replication slave'),
+    `alter user ${name} require ${dialect.standbysRequire} with ${limits}`,
+  ];
+}
+
+/** Returns the accounts that the init file sets up: those of the user koi, and in MySQL also those of the standbys. */
+export function accountsAtStart(instance: MysqlInstance): readonly AccountName[] {
   const { dialect, invocation } = instance;
   const standbys = otherMembers(invocation).filter(
     ({ name }) => name.length <= HOST_NAME_MAX && !invocation.readReplicas.includes(name),
   );
-  const forPromotion = [
-    dropStatement({ user: synchronousStandbyUser(invocation.host), host: '%' }),
-    ...standbys.flatMap(({ name }) =>
-      standbyAccountStatements(instance, synchronousStandbyUser(name)),
-    ),
+  const forPromotion = standbys.map(({ name }) => synchronousStandbyUser(name));
+  const users = ['koi', ...(dialect.opensForAccounts ? forPromotion : [])];
+  return users.flatMap((user) => wantedAccounts(instance, user));
+}
+
+/** Returns the init file's statements for these accounts. The server executes them before it admits a client. */
+export function accountStatementsAtStart(
+  instance: MysqlInstance,
+  accounts: readonly AccountName[],
+): readonly Statement[] {
+  const { dialect, invocation } = instance;
+  // A copy of the primary has this host's own account.
+  const own = dialect.opensForAccounts
+    ? wantedAccounts(instance, synchronousStandbyUser(invocation.host))
+    : [];
+  return [
+    ...own.map(dropStatement),
+    ...accounts.flatMap((one) => accountStatements(instance, one)),
   ];
-  return [...ownAccountStatements(instance), ...(dialect.opensForAccounts ? forPromotion : [])];
+}
+
+interface AccountState extends AccountName {
+  /** It changes with the password in koi's file, and with anything that somebody does to the account. */
+  readonly fingerprint: string;
+}
+
+/** Returns the state of each of koi's accounts, and of each account that locks koi out. */
+async function accountStates(
+  instance: MysqlInstance,
+  kept = instance.statusSession,
+): Promise<readonly AccountState[]> {
+  const { dialect, settings, invocation } = instance;
+  const query = `select * from ${dialect.accountTable} where user = 'koi' and host = 'localhost' or ${PEER_ACCOUNTS}
+    or ${standbyAccountCondition(dialect, reservedUsers(invocation))} or ${LOCKS_OUT}`;
+  const rows = await (await kept.get()).rows(query, v.looseObject({ User: Text, Host: Text }));
+  return rows.map((row) => ({
+    user: row.User,
+    host: row.Host,
+    fingerprint: JSON.stringify([settings.password, row]),
+  }));
+}
+
+/** Returns the accounts that koi's users should have, given the `present` ones. It adds no user koi-HOST. */
+function wantedInPlaceOf(
+  instance: MysqlInstance,
+  present: readonly AccountName[],
+): readonly AccountName[] {
+  const users = new Set(['koi', ...present.map(({ user }) => user).filter(Boolean)]);
+  return [...users].flatMap((user) => wantedAccounts(instance, user, present));
 }
 
 /**
- * Returns a fingerprint for each of koi's accounts and each account that locks koi out, by USER@HOST. It changes with
- * the password in its file, and with anything that somebody does to the account.
- */
-async function accountStates({ statusSession, dialect, settings, invocation }: MysqlInstance) {
-  const query = `select * from ${dialect.accountTable}
-    where user = 'koi' or ${standbyAccountCondition(dialect, reservedUsers(invocation))} or ${LOCKS_OUT}`;
-  const rows = await (await statusSession.get()).rows(
-    query,
-    v.looseObject({ User: Text, Host: Text }),
-  );
-  return new Map(
-    rows.map((row) => [`${row.User}@${row.Host}`, JSON.stringify([settings.password, row])]),
-  );
-}
-
-/**
- * Remembers the present state of the accounts of `users`, or of all of koi's, to detect later changes. Call it after
- * koi has set them.
+ * Remembers the present state of these accounts, or of all of koi's, to detect later changes. Call it after koi has set
+ * them.
  */
 export async function noteAccounts(
   instance: MysqlInstance,
-  users?: readonly string[],
+  accounts?: readonly AccountName[],
 ): Promise<void> {
-  for (const [name, state] of await accountStates(instance))
-    if (users?.some((user) => name === `${user}@%`) ?? name.startsWith('koi'))
-      instance.accounts.set(name, state);
+  for (const state of await accountStates(instance))
+    if (accounts === undefined ? state.user !== '' : isAmong(accounts, state))
+      instance.accounts.set(accountName(state), state.fingerprint);
 }
 
 /**
- * Whether koi's accounts exist, they and the password are unchanged since koi set them, and no anonymous account locks
- * koi out.
+ * Whether koi's accounts exist for exactly the right addresses, they and the password are unchanged since koi set them,
+ * and no anonymous account locks koi out.
  */
 export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean> {
+  await instance.admitted.refresh();
   const states = await accountStates(instance);
-  return (
-    ['koi@localhost', 'koi@%'].every((name) => states.has(name)) &&
-    [...states].every(([name, state]) => instance.accounts.get(name) === state)
-  );
+  const wanted = wantedInPlaceOf(instance, states);
+  const isAsSet = (state: AccountState) =>
+    isAmong(wanted, state) && instance.accounts.get(accountName(state)) === state.fingerprint;
+  return states.length === wanted.length && states.every(isAsSet);
 }
 
 /**
- * Creates or resets koi's accounts on this host's server with the present password and rights, and drops the anonymous
- * accounts that would lock koi out.
+ * Creates or resets koi's accounts on this host's server with the present addresses, password and rights. Drops those
+ * for other addresses, and the anonymous accounts that would lock koi out.
  */
 export async function setAccounts(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
-  const session = await instance.stepSession.get();
+  await instance.admitted.refresh();
   await server.withAccounts(async () => {
-    for (const account of await accountsOf(session, LOCKS_OUT)) {
-      task.say(`removing the anonymous account for ${account.host}, which would lock koi out`);
-      await instance.execute([dropStatement(account)]);
-    }
-    const synchronousStandbys = await existingStandbyUsers(instance, session);
-    const present = (await accountsOf(session, "user = 'koi'")).map(({ host }) => host);
-    const missing = ['localhost', '%'].filter((host) => !present.includes(host));
+    const present = await accountStates(instance, instance.stepSession);
+    const wanted = wantedInPlaceOf(instance, present);
+    const spare = present.filter((one) => !isAmong(wanted, one));
+    for (const { host } of spare.filter(locksKoiOut))
+      task.say(`removing the anonymous account for ${host}, which would lock koi out`);
     await instance.execute([
-      ...missing.map((host) => dropStatement({ user: 'koi', host })),
-      ...ownAccountStatements(instance),
-      ...synchronousStandbys.flatMap((user) => standbyAccountStatements(instance, user)),
+      ...wanted.filter((one) => !isAmong(present, one)).map(dropStatement),
+      ...wanted.flatMap((one) => accountStatements(instance, one)),
+      ...spare.map(dropStatement),
     ]);
   });
   await noteAccounts(instance);

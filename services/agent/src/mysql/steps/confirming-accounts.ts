@@ -17,12 +17,14 @@ import {
 import type { MysqlSession } from '../server/session.ts';
 import {
   accountName,
+  accountStatements,
   dropStatement,
   existingStandbyUsers,
   noteAccounts,
   reservedUsers,
-  standbyAccountStatements,
+  standbyAccounts,
   synchronousStandbyUser,
+  wantedAccounts,
 } from './accounts.ts';
 import { endDroppedLogins } from './dropped-logins.ts';
 import { endBackups, withRightOfWay } from './right-of-way.ts';
@@ -121,7 +123,8 @@ export async function dropOtherStandbyAccounts(
   const session = await instance.stepSession.get();
   const { others } = await wrongUsers(instance, session, hosts);
   if (others.length === 0) return;
-  await instance.execute(others.map((user) => dropStatement({ user, host: '%' })));
+  const accounts = await standbyAccounts(instance, session);
+  await instance.execute(accounts.filter(({ user }) => others.includes(user)).map(dropStatement));
   const wanted = hosts.map(synchronousStandbyUser);
   await endDroppedLogins(
     { connections: () => connectionsOf(session), kill: (id) => session.kill(`${id}`) },
@@ -136,11 +139,11 @@ export async function createMissingStandbyAccounts(
 ): Promise<void> {
   const { missing } = await wrongUsers(instance, await instance.stepSession.get(), hosts);
   for (const user of missing) {
-    await instance.execute([
-      dropStatement({ user, host: '%' }),
-      ...standbyAccountStatements(instance, user),
-    ]);
-    await noteAccounts(instance, [user]);
+    const accounts = wantedAccounts(instance, user);
+    await instance.execute(
+      accounts.flatMap((one) => [dropStatement(one), ...accountStatements(instance, one)]),
+    );
+    await noteAccounts(instance, accounts);
   }
 }
 

@@ -10,7 +10,8 @@ import type { MysqlSession } from '../server/session.ts';
 export interface Login {
   readonly address: string;
   readonly user: string;
-  readonly hasTls: boolean;
+  /** What the source's status says about its TLS. */
+  readonly source: Pick<ServerStatus, 'hasTls' | 'provesItself'>;
 }
 
 /** How a server executes what it receives. Only a read replica does so late, or not at all. */

@@ -87,7 +87,7 @@ export async function connectAsReplica(
   const address = instance.addressOf(host);
   flags.set('source', { host, address, epoch });
   await server.startFollowing(
-    { address, user, hasTls: primary.hasTls },
+    { address, user, source: primary },
     // The replay has continued until a moment ago.
     instance.progressOf(await instance.serverStatus()).executed,
     { delay, isPaused: staysPaused },

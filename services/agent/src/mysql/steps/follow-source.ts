@@ -95,7 +95,7 @@ async function connectTo(
   const address = instance.addressOf(host);
   await server.forgetSource(task);
   flags.set('source', { host, address, epoch });
-  await server.startFollowing({ address, user, hasTls: source.hasTls }, executed, AT_ONCE);
+  await server.startFollowing({ address, user, source }, executed, AT_ONCE);
   return true;
 }
 

@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
+import { isOlder } from '../../core/rules/differences.ts';
 import { isNamedReplica } from '../../core/rules/read-replica.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
@@ -31,7 +32,12 @@ import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
 import { sourceStatement } from '../server/dialect.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { findProgram } from '../server/places.ts';
-import { type Connection, type ServerStatus, waitsForStandby } from '../server/questions.ts';
+import {
+  type Connection,
+  type ServerStatus,
+  variableOf,
+  waitsForStandby,
+} from '../server/questions.ts';
 import { literal, type MysqlSession, Text } from '../server/session.ts';
 import { clientsOf, endClients } from './clients.ts';
 import { setSemiSyncWait } from './confirming-accounts.ts';
@@ -224,12 +230,13 @@ export class MariadbFlavor implements MysqlServer {
   }
 
   async startFollowing(
-    { address, user, hasTls }: Login,
+    { address, user, source }: Login,
     executed: string,
     { delay, isPaused }: Pace,
   ): Promise<void> {
     const { dialect, settings } = this.instance;
-    const tls = { ssl: Number(hasTls), ssl_verify_server_cert: 0 };
+    const verifies = source.provesItself && (await this.#canVerify());
+    const tls = { ssl: Number(source.hasTls), ssl_verify_server_cert: Number(verifies) };
     const options = { ...tls, connect_retry: 1, heartbeat_period: 1, delay };
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
     await setSemiSyncWait(this.instance, false);
@@ -239,6 +246,12 @@ export class MariadbFlavor implements MysqlServer {
       sourceStatement(dialect, { ...settings, address, user }, options),
       isPaused ? 'start slave io_thread' : 'start slave',
     ]);
+  }
+
+  /** Whether this server can verify a certificate by the password. During an upgrade it may be too old for that. */
+  async #canVerify(): Promise<boolean> {
+    const version = await variableOf(await this.instance.stepSession.get(), 'version');
+    return !isOlder(version ?? '', '11.4');
   }
 
   /** Compares `executed` with the start of the peer's oldest log, which lists the earlier GTIDs, such as "[0-1-8]". */

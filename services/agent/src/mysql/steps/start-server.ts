@@ -5,7 +5,9 @@ import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { addedAddresses } from '../../core/rules/listening.ts';
 import type { Task } from '../../io/database.ts';
+import { bindableAmong, neededAddresses } from '../../io/needed-addresses.ts';
 import { textOf, writeSynced } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
@@ -20,13 +22,16 @@ import {
   optionNamed,
   type ServerOption,
 } from '../core/server-options.ts';
+import { addressesIn } from '../server/bind-addresses.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
 import { earlierLogNames } from '../server/kept-log-name.ts';
 import { defaultsFileArguments, optionsOf } from '../server/places.ts';
 import { textOfStatement } from '../server/session.ts';
 import { hasRunWithoutKoi, removeTrace, START_TRACE } from '../server/start-trace.ts';
 import {
+  type AccountName,
   accountStatementsAtStart,
+  accountsAtStart,
   areAccountsAsSet,
   noteAccounts,
   setAccounts,
@@ -35,30 +40,31 @@ import type { MysqlServer } from './flavor.ts';
 import { endAllServers, waitWithExtraTime } from './stop-server.ts';
 import { wantedVariables } from './variables.ts';
 
-/**
- * Whether koi replaces this configured bind address with all addresses: true if it is unset or 127.0.0.1, Debian's
- * default. Clients may use an address that moves with the primary.
- */
-export function isDefaultBindAddress(bind: string): boolean {
-  return bind === '' || bind === '127.0.0.1';
-}
-
-/** Returns the bind address for the start: all addresses, or the configured ones including this host's own. */
-function bindAddress({ places: { bind }, invocation: { members, host } }: MysqlInstance): string {
-  if (isDefaultBindAddress(bind)) return '*';
-  const own = members.find(({ name }) => name === host)?.address ?? '';
-  const isReached =
-    own === '' || bind.split(',').some((one) => ['*', '0.0.0.0', '::', own].includes(one));
-  return isReached ? bind : `${bind},${own}`;
+/** Returns the bind address for the start: the configured addresses, and those that koi needs. */
+async function bindAddress(
+  { places, dialect, invocation }: MysqlInstance,
+  task: Task,
+): Promise<string> {
+  const configured = addressesIn(places.bind, dialect);
+  const added = addedAddresses(configured, await neededAddresses(invocation));
+  // These servers do not start if they cannot bind an address, and a list must not name one twice.
+  const own = configured.map((one) =>
+    one === 'localhost' && added.length > 0 ? '127.0.0.1' : one,
+  );
+  return (await bindableAmong([...new Set([...own, ...added])], invocation, task)).join();
 }
 
 /** Returns the options with which koi starts a read-only server. The command line overrides all configuration files. */
-function commandLineOf(server: MysqlServer, rollsBackUnconfirmed: boolean): readonly string[] {
+async function commandLineOf(
+  server: MysqlServer,
+  rollsBackUnconfirmed: boolean,
+  task: Task,
+): Promise<readonly string[]> {
   const { instance } = server;
   const { places, settings, dialect, run } = instance;
   return [
     `--port=${settings.port}`,
-    `--bind-address=${bindAddress(instance)}`,
+    `--bind-address=${await bindAddress(instance, task)}`,
     `--socket=${places.socket}`,
     `--log-error=${places.log}`,
     `--init-file=${run.pathOf('init.sql')}`,
@@ -81,13 +87,16 @@ function commandLineOf(server: MysqlServer, rollsBackUnconfirmed: boolean): read
  * Writes the init file: the statements that create koi's accounts, followed by the configured `init_file`. So koi needs
  * no password of root, and cannot be locked out.
  */
-async function writeInitFile(instance: MysqlInstance): Promise<void> {
+async function writeInitFile(
+  instance: MysqlInstance,
+  accounts: readonly AccountName[],
+): Promise<void> {
   const { places, run, dialect } = instance;
   const statements = [
     "set sql_mode = ''",
     dialect.unlimited,
     ...dialect.unlogged,
-    ...accountStatementsAtStart(instance).map(textOfStatement),
+    ...accountStatementsAtStart(instance, accounts).map(textOfStatement),
   ];
   const own =
     places.initFile === '' ? '' : textOf(resolve(instance.data, places.initFile), 'latin1');
@@ -186,14 +195,16 @@ export async function launchServer(
     throw new Error(`${dirname(places.socket)} does not exist: create it for the user mysql`);
   // MySQL takes a killed server for a running one until its parent has collected it.
   await rm(`${places.socket}.lock`, { force: true });
-  const options = commandLineOf(server, rollsBackUnconfirmed);
+  const options = await commandLineOf(server, rollsBackUnconfirmed, task);
   const [configured, hasLog] = [await optionsOf(settings, dialect), places.binaryLog !== ''];
   const warning = logWarning(configured, hasLog);
   if (warning !== undefined && instance.role === undefined) task.say(`warning: ${warning}`);
   refuseUnloggedWrites(instance, configured);
   refuseUnclearLog(instance, configured);
   await server.beforeStart(options, task);
-  await writeInitFile(instance);
+  await instance.admitted.refresh();
+  const accounts = accountsAtStart(instance);
+  await writeInitFile(instance, accounts);
   await removeTrace(instance);
   task.signal.throwIfAborted();
   flags.set('received', undefined);
@@ -225,6 +236,6 @@ export async function launchServer(
   await untilAnswers(instance, task);
   run.remove('init.sql');
   instance.accounts.clear();
-  if (dialect.opensForAccounts) await noteAccounts(instance);
+  if (dialect.opensForAccounts) await noteAccounts(instance, accounts);
   if (!(await areAccountsAsSet(instance))) await setAccounts(server, task);
 }

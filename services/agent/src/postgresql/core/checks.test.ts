@@ -24,7 +24,7 @@ function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFact
     tlsFault: undefined,
     passfileFault: undefined,
     failoverSlots: undefined,
-    unlogged: { databases: [] },
+    unlogged: { tables: [] },
     ...changes,
   };
   return postgresChecks(facts, 0)
@@ -53,8 +53,8 @@ test('a subscription that does not wait for the standbys fails a check, and a ro
 
 test('unlogged tables get a warning, and so does a search for them that fails', (t) => {
   t.regex(
-    unpassed({}, { unlogged: { databases: ['shop'] }, commits: 'off' }),
-    /^has-safe-tables warning: the database shop has unlogged /,
+    unpassed({}, { unlogged: { tables: ['shop.public.basket'] }, commits: 'off' }),
+    /^has-safe-tables warning: .* unlogged .*: shop.public.basket\. .* unlogged-tables .*may-lose/,
   );
   t.regex(unpassed({}, { unlogged: { failure: 'EIO' } }), /^has-safe-tables warning: .*EIO/);
   t.is(unpassed({}, { unlogged: undefined }), '');

@@ -3,15 +3,16 @@ import type { Instant } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import { SYNC_CHECK } from '@koi/lib/protocol/service-health';
 import type { Check } from '../../core/facts/check.ts';
+import { howToAccept } from '../../core/rules/accepted-losses.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { isPartial } from './archive-backlog.ts';
 import { type Configuration, firstMistake, isOn, serverValue } from './configuration-facts.ts';
 import { waitsForDisks } from './server-settings.ts';
 
-/** The result of the search for unlogged tables: the databases that have any, or why the search has failed. */
+/** The result of the search for unlogged tables: some of their names, or why the search has failed. */
 export type Unlogged =
-  | { readonly databases: readonly string[]; readonly failure?: never }
-  | { readonly databases?: never; readonly failure: string };
+  | { readonly tables: readonly string[]; readonly failure?: never }
+  | { readonly tables?: never; readonly failure: string };
 
 /** The names of the logical slots that should survive a takeover. */
 export interface FailoverSlots {
@@ -42,7 +43,7 @@ export interface CheckedFacts {
   readonly passfileFault: string | undefined;
   /** The logical slots that have to follow the primary, if this is a standby that copies them. */
   readonly failoverSlots: FailoverSlots | undefined;
-  /** The databases with unlogged tables or sequences. Only a primary looks for them. */
+  /** The unlogged tables and sequences. Only a primary looks for them, and only unless their loss is accepted. */
   readonly unlogged: Unlogged | undefined;
   /** The file of an old primary that koi tries to archive in vain. */
   readonly refusedFile?: string | undefined;
@@ -156,17 +157,18 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
   {
     name: 'has-safe-tables',
     isWarning: true,
+    prevents: 'step-down',
     applies: ({ unlogged }) => unlogged !== undefined,
-    failure: ({ unlogged }) => {
-      if (unlogged?.failure !== undefined)
-        return `koi cannot look for unlogged tables: ${unlogged.failure}`;
-      const databases = firstOf(unlogged?.databases ?? []);
-      if (databases === undefined) return undefined;
-      const remedy =
-        'Unless this is intended, run ALTER TABLE ... SET LOGGED or ALTER SEQUENCE ... SET LOGGED';
-      const fact =
-        'has unlogged tables or sequences, which are reset by every failover and switchover';
-      return `the database ${databases} ${fact}. ${remedy}`;
+    failure: ({ unlogged: { tables = [], failure } = {} }) => {
+      const acceptance = howToAccept('unlogged-tables');
+      if (failure !== undefined)
+        return `koi cannot look for unlogged tables: ${failure}. Correct that, ${acceptance}`;
+      if (tables.length === 0) return undefined;
+      const names = `${tables.slice(0, 3).join(', ')}${tables.length > 3 ? ' and others' : ''}`;
+      return (
+        `every switchover and failover empties these unlogged tables or sequences: ${names}. ` +
+        `Run ALTER TABLE ... SET LOGGED, ${acceptance}`
+      );
     },
   },
   {

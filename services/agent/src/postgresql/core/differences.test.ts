@@ -261,6 +261,17 @@ const SETTINGS: readonly (readonly [string, string, string | undefined, RegExp])
   ['app.key', 'secret', undefined, /^warns app.key(?!.*secret)/],
 ];
 
+test('T5: of the addresses that koi has chosen, only those for the clients are compared', (t) => {
+  const standby = { ...setting('listen_addresses', 'localhost,192.0.2.2'), isLocalOnly: true };
+  const wide = setting('listen_addresses', '*');
+  t.regex(found({ ...wide, isLocalOnly: false }, standby), FAILS);
+  t.regex(found(wide, standby), NOTHING, 'a primary of 0.3.0');
+  const primary = { ...setting('listen_addresses', '192.0.2.1,192.0.2.9'), isLocalOnly: true };
+  t.regex(found(primary, standby), NOTHING, 'the virtual address has been removed');
+  const pair = { ...pairOf(primary, standby), clientAddresses: ['192.0.2.9'] };
+  t.like(profileDifferences(pair, []), [{ turnsAway: true, remedy: 'Run koi-admin restart' }]);
+});
+
 for (const [name, wanted, own, expected] of SETTINGS) {
   test(`T5: ${name} is ${wanted} on the primary, and ${own} on a standby`, (t) => {
     t.regex(found(setting(name, wanted), setting(name, own)), expected);

@@ -97,7 +97,7 @@ test("the host's settings are replaced only where they would break a promise", (
     const given = {
       commits,
       host: 'db-1',
-      address: '192.0.2.1',
+      addresses: { own: ['192.0.2.1'], forClients: ['192.0.2.20'] },
       isReadReplica,
       hostCount: 3,
       archiveSwitch: '/s',
@@ -123,6 +123,9 @@ test("the host's settings are replaced only where they would break a promise", (
   t.deepEqual(fit({ wal_level: 'logical' }, 'off'), {});
   // T2: a higher exit code would end the promotion.
   t.regex(fit({ recovery_end_command: 'clean %r' })['recovery_end_command'] ?? '', /\|\| exit 1$/);
+  t.like(fit({ listen_addresses: 'localhost' }), {
+    listen_addresses: 'localhost,192.0.2.1,192.0.2.20',
+  });
   t.like(fit({ listen_addresses: '::' }), { listen_addresses: '::,192.0.2.1' });
   t.deepEqual(fit({ listen_addresses: '"*"' }, 'off'), {});
   t.deepEqual(fit({ sync_replication_slots: 'on' }, 'off', true), {

@@ -4,7 +4,13 @@ import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
 import { BACKUP_RULES, type BackupFacts, type BackupMove, decideBackup } from './backup-rules.ts';
 import { OLD_DATA_RULES, type OldDataFacts, type OldDataMove } from './old-data-rules.ts';
 import { REPAIR_RULES, type RepairFacts, type RepairMove } from './repair-rules.ts';
-import { SLOT_RULES, type SlotFacts, type SlotMove, slotWarnings } from './slot-rules.ts';
+import {
+  lostSlotsWarning,
+  SLOT_RULES,
+  type SlotFacts,
+  type SlotMove,
+  unusedSlotWarnings,
+} from './slot-rules.ts';
 
 type Row<Facts, Move> = readonly [changes: Partial<Facts>, rule: string, move: Move];
 
@@ -135,10 +141,11 @@ test('a primary warns of a slot that a switchover would lose, or that holds back
     holdsRows: false,
   };
   const warning = (changes: Partial<typeof slot>, areCopied = true) =>
-    slotWarnings([{ ...slot, ...changes }], areCopied).join();
+    lostSlotsWarning([{ ...slot, ...changes }], areCopied) ??
+    unusedSlotWarnings([{ ...slot, ...changes }]).join();
   t.is(warning({}), '');
-  t.regex(warning({}, false), /loses the logical slot feed/);
-  t.regex(warning({ mayFollow: false }), /loses the logical slot feed/);
+  t.regex(warning({}, false), /drops the logical slot feed/);
+  t.regex(warning({ mayFollow: false }), /drops the logical slot feed/);
   t.is(warning({ isLogical: false, holdsRows: true }), '');
   t.regex(warning({ isLogical: false, holdsRows: true, isIdlePhysical: true }), /feed .* VACUUM/);
 });

@@ -80,6 +80,8 @@ export interface Profile extends Certificates {
   readonly unusableLocales: readonly string[];
   /** The addresses in listen_addresses that the server has skipped, except the hosts' own. */
   readonly unboundAddresses: readonly string[];
+  /** Whether the host's files list only loopback, so that koi adds the other addresses. 0.3.0 does not say that. */
+  readonly isLocalOnly?: boolean | undefined;
 }
 
 /** A profile with its host. */
@@ -91,6 +93,8 @@ export interface HostProfile extends Profile {
 export interface ProfilePair {
   readonly here: HostProfile;
   readonly primary: HostProfile;
+  /** The addresses to which the group's services send clients. */
+  readonly clientAddresses?: readonly string[];
 }
 
 /** One reading of a file of rules. The server refuses the whole file if it has a mistake. */

@@ -2,6 +2,7 @@
 // before it and koi's changing values after it. What never changes is on the command line, which overrides all files.
 import type { Duration } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import { addedAddresses, type NeededAddresses } from '../../core/rules/listening.ts';
 import type { SynchronousStandbys } from '../../core/synchronous/facts/snapshot.ts';
 
 export type ServerSettings = ReadonlyMap<string, string>;
@@ -66,7 +67,6 @@ export function delaySettings(delay: Duration): ServerSettings {
 
 /** koi's defaults, which the host's own configuration may override. */
 export const DEFAULTS: ServerSettings = new Map([
-  ['listen_addresses', '*'],
   // A reserve until the slots exist. It is small, since pg_rewind fetches all WAL of the primary.
   ['wal_keep_size', '128MB'],
 ]);
@@ -147,12 +147,16 @@ export function storedCommand(command: string): string {
   return command.replace(/%([%fpr])/g, (_, letter) => (letter === '%' ? '%' : `@koi-${letter}@`));
 }
 
+/** Splits a value of listen_addresses. */
+export function addressesIn(value: string): readonly string[] {
+  return value.split(/[\s,"]+/).filter(Boolean);
+}
+
 export interface HostFacts {
   readonly own: ServerSettings;
   readonly commits: CommitPolicy;
   readonly host: string;
-  /** Where the other hosts reach this one; empty if koi does not know that. */
-  readonly address: string;
+  readonly addresses: NeededAddresses;
   readonly hostCount: number;
   readonly isReadReplica: boolean;
   /** While this file exists, a standby uses the host's restore_command. */
@@ -177,7 +181,7 @@ export function overridesOf({
   own,
   commits,
   host,
-  address,
+  addresses,
   hostCount,
   isReadReplica,
   archiveSwitch,
@@ -212,16 +216,11 @@ export function overridesOf({
     settings.set('recovery_end_command', `(eval "$(${command})") || exit 1`);
   }
   if (value('wal_level') === 'minimal') replace('wal_level', 'replica', 'standbys require it');
-  const listened = value('listen_addresses')
-    .split(/[\s,]+/)
-    .filter(Boolean);
-  const covering = [address, '*', address.includes(':') ? '::' : '0.0.0.0'];
-  if (address !== '' && !listened.some((one) => covering.includes(one.replaceAll('"', '')))) {
-    replace(
-      'listen_addresses',
-      [...listened, address].join(','),
-      'the other hosts connect to that address',
-    );
+  const listened = addressesIn(value('listen_addresses'));
+  const added = addedAddresses(listened, addresses);
+  if (added.length > 0) {
+    const why = 'the other hosts and the clients connect to those addresses';
+    replace('listen_addresses', [...listened, ...added].join(','), why);
   }
   // Logical slots follow the primary only if each standby has a slot there.
   if (value('sync_replication_slots') === 'on' && isReadReplica) {

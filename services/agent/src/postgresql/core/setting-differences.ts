@@ -6,6 +6,7 @@ import {
   type Difference,
   unboundAddress,
 } from '../../core/rules/differences.ts';
+import { missesClients } from '../../core/rules/listening.ts';
 import { isOn } from './configuration-facts.ts';
 import {
   type HostProfile,
@@ -141,6 +142,20 @@ function remedyFor(
     : COPY_CONFIG;
 }
 
+/**
+ * Compares the addresses that koi has chosen for two servers that are configured for localhost. The primary may have
+ * more, such as a virtual address that has been removed since its start.
+ */
+function chosenAddresses(
+  own: ProfileSetting,
+  wanted: ProfileSetting,
+  { primary, clientAddresses }: ProfilePair,
+): Difference | undefined {
+  if (!missesClients(listIn(own.value), listIn(wanted.value), clientAddresses)) return undefined;
+  const text = bothValues(own.name, own.value, wanted.value, primary.host.name);
+  return { name: own.name, turnsAway: true, text, remedy: 'Run koi-admin restart' };
+}
+
 function differenceIn(
   own: ProfileSetting,
   wanted: ProfileSetting,
@@ -148,6 +163,8 @@ function differenceIn(
 ): Difference | undefined {
   const primary = pair.primary.host.name;
   const { name } = own;
+  if (name === 'listen_addresses' && pair.here.isLocalOnly && pair.primary.isLocalOnly !== false)
+    return chosenAddresses(own, wanted, pair);
   // A takeover reloads, and that is enough to turn TLS off.
   const value = name === 'ssl' && !isOn(own.filed) ? 'off' : own.value;
   if (areAlike(name, value, wanted.value)) return hiddenLimit(own, wanted, primary);

@@ -1,4 +1,6 @@
 // Remove or keep: which replication slots koi drops. A slot is the only record of how far its client has read.
+import { howToAccept } from '../../core/rules/accepted-losses.ts';
+import { listed } from '../../core/rules/differences.ts';
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
 import { slotOf } from './server-settings.ts';
 import { isWalSlot } from './wal-slots.ts';
@@ -62,20 +64,28 @@ interface PrimarySlot
 }
 
 /**
- * Returns warnings about a primary's slots: logical ones that a takeover would lose, and an unused one that holds back
- * VACUUM. `areCopied`: the standbys copy the logical slots that may follow the primary.
+ * Returns the warning about the logical slots of a primary that a takeover would lose, or undefined if there are none.
+ * `areCopied`: the standbys copy the logical slots that may follow the primary.
  */
-export function slotWarnings(slots: readonly PrimarySlot[], areCopied: boolean): readonly string[] {
+export function lostSlotsWarning(
+  slots: readonly PrimarySlot[],
+  areCopied: boolean,
+): string | undefined {
   const lost = slots.filter(({ isLogical, mayFollow }) => isLogical && !(mayFollow && areCopied));
+  if (lost.length === 0) return undefined;
+  const names = listed(
+    lost.map(({ name }) => name),
+    3,
+  );
+  return (
+    `every switchover and failover drops the logical slot ${names} with its unread changes. ` +
+    `Drop the slot, use the failover slots of PostgreSQL 17, ${howToAccept('logical-slots')}`
+  );
+}
+
+/** Returns a warning if an unused slot of a primary holds back VACUUM. */
+export function unusedSlotWarnings(slots: readonly PrimarySlot[]): readonly string[] {
   const holder = slots.find(({ isIdlePhysical, holdsRows }) => isIdlePhysical && holdsRows);
-  const names = lost.map(({ name }) => name).join(', ');
-  const loss =
-    `every failover or switchover, including one by koi-admin restart, loses the logical slot ${names} ` +
-    'and its unread changes. Let its client read them first, or use the failover slots of PostgreSQL 17';
-  return [
-    ...(lost.length > 0 ? [loss] : []),
-    ...(holder
-      ? [`the unused slot ${holder.name} is holding back VACUUM: drop it if its client is gone`]
-      : []),
-  ];
+  if (holder === undefined) return [];
+  return [`the unused slot ${holder.name} is holding back VACUUM: drop it if its client is gone`];
 }

@@ -8,6 +8,7 @@ import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { BackgroundJob } from '../../io/background-job.ts';
 import { Crashes } from '../../io/crashes.ts';
 import type { Agent } from '../../io/database.ts';
+import { ListeningWatch } from '../../io/listening-watch.ts';
 import { mayAccess, rareTextOf, writtenAt } from '../../io/owned-files.ts';
 import { within } from '../../io/waiting.ts';
 import {
@@ -17,7 +18,7 @@ import {
   openLocal,
   withLocal,
 } from './local-session.ts';
-import { openPeer } from './peer-connection.ts';
+import { openPeer, type PeerSettings } from './peer-connection.ts';
 import { findPlaces, type Places, placesText } from './places.ts';
 import { type Postmaster, postmasterOf } from './postmaster.ts';
 import { SERVER_STATUS, type ServerStatus } from './questions.ts';
@@ -34,8 +35,6 @@ export const OUTPUT_MODE = 0o640;
 export interface Orders {
   readonly invocation: Invocation;
   readonly settings: PostgresqlSettings;
-  /** The hosts may connect from the addresses of their electors, too. */
-  readonly electors: readonly Member[];
 }
 
 /** This host's PostgreSQL server, with the paths, connections and jobs that the observer and all steps share. */
@@ -48,6 +47,7 @@ export class Instance {
   readonly archiving: BackgroundJob;
   readonly standIn: StandIn;
   readonly crashes = new Crashes();
+  readonly listening = new ListeningWatch('listen_addresses');
   readonly standbyNames: StandbyNamesProof;
   /**
    * The last archive_command that koi has started. Resolves with the file's name if it succeeds. It may outlive its
@@ -81,6 +81,12 @@ export class Instance {
 
   get invocation(): Invocation {
     return this.orders.invocation;
+  }
+
+  /** How this host logs in to the others. */
+  get peerSettings(): PeerSettings {
+    const offersTls = this.run.flags.offersTls ?? false;
+    return { ...this.settings, version: this.places.version, offersTls };
   }
 
   get settings(): PostgresqlSettings {
@@ -182,7 +188,7 @@ export class Instance {
     limit: Duration,
     work: (session: Session) => Promise<Value>,
   ): Promise<Value> {
-    const session = await openPeer(this.settings, this.places.version, this.memberOf(host));
+    const session = await openPeer(this.peerSettings, this.memberOf(host));
     return await session.use(limit, work);
   }
 }

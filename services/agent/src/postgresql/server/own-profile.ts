@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ignoring } from '@koi/lib/base/files';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { isLocalOnly } from '../../core/rules/listening.ts';
 import { readTlsFiles } from '../../io/certificate-facts.ts';
 import { findUnboundAddresses } from '../../io/listening-addresses.ts';
 import { now } from '../../io/waiting.ts';
@@ -138,6 +139,9 @@ export class OwnProfile {
       mappings: ruleFileAfter(before?.profile.mappings, mappings, hasReloaded),
       libraries: libraries.map(libraryName),
       locales,
+      isLocalOnly: isLocalOnly(
+        listIn(settings.find(({ name }) => name === 'listen_addresses')?.filed ?? ''),
+      ),
       unboundAddresses: await findUnboundAddresses(
         listIn(valueFor('listen_addresses') ?? ''),
         Number(valueFor('port')),

@@ -32,8 +32,31 @@ function pathValue(path: string): string {
   return /[\s\\]/.test(path) ? quotedValue(path) : path;
 }
 
+export interface PeerSettings extends PostgresqlSettings {
+  readonly version: number;
+  /** Whether this host's server has `ssl = on`. */
+  readonly offersTls: boolean;
+}
+
+/**
+ * Whether the login has to be bound to a TLS connection, so that nobody in between can read or change the data. That
+ * works with any certificate. A host whose own server has TLS expects it from the others.
+ */
+function bindsChannel({ tls, offersTls, differs }: PeerSettings): boolean {
+  return tls !== 'prefer' || (offersTls && !differs.includes('ssl'));
+}
+
+/** Matches the result of `proofOptions` in a connection string. */
+export const PROOF_OPTION = / (channel_binding=require|require_auth=scram-sha-256)/;
+
+/** Returns the options with which libpq makes the other server prove that it knows koi's password. */
+function proofOptions(settings: PeerSettings): readonly string[] {
+  if (bindsChannel(settings)) return ['channel_binding=require'];
+  return settings.version >= 16 ? ['require_auth=scram-sha-256'] : [];
+}
+
 /** Returns the libpq connection string that logs in as the role koi to the first of these hosts that answers. */
-export function conninfoOf(settings: PostgresqlSettings, hosts: readonly Member[]): string {
+export function conninfoOf(settings: PeerSettings, hosts: readonly Member[]): string {
   const { port, passfile, tls, tlsCa } = settings;
   const addresses = hosts.map(({ address }) => address).join(',');
   const names = hosts.map((host) => libpqHostOf(settings, host)).join(',');
@@ -42,6 +65,7 @@ export function conninfoOf(settings: PostgresqlSettings, hosts: readonly Member[
     `port=${port} user=koi dbname=postgres passfile=${pathValue(passfile)}`,
     `connect_timeout=${CONNECT_MAX / 1000} sslmode=${tls} gssencmode=disable ${KEEPALIVES}`,
     ...(tlsCa === '' ? [] : [`sslrootcert=${pathValue(tlsCa)}`]),
+    ...proofOptions(settings),
   ].join(' ');
 }
 
@@ -75,11 +99,7 @@ function isTlsFailure(error: unknown): boolean {
  * Opens a session with another host's server as the role koi. Rejects with a `Refusal` if trying again will not help,
  * as with a wrong password or certificate.
  */
-export async function openPeer(
-  settings: PostgresqlSettings,
-  version: number,
-  host: Member,
-): Promise<Session> {
+export async function openPeer(settings: PeerSettings, host: Member): Promise<Session> {
   if (host.address === '') throw new Error('koi does not know its address yet');
   const { password, fault } = readPeerPassword(settings, host);
   if (password === undefined) throw new Refusal(fault);
@@ -88,9 +108,10 @@ export async function openPeer(
     port: settings.port,
     user: 'koi',
     password,
-    options: sessionOptions(version),
+    options: sessionOptions(settings.version),
     connectionTimeoutMillis: CONNECT_MAX,
     enableChannelBinding: true,
+    mechanism: bindsChannel(settings) ? 'SCRAM-SHA-256-PLUS' : 'SCRAM-SHA-256',
   };
   const openWith = (ssl: ConnectionOptions | false) =>
     Session.open({ ...config, ssl }).catch((error) => {
@@ -103,7 +124,12 @@ export async function openPeer(
     return await openWith(tlsOptions(settings, host));
   } catch (error) {
     if (!isTlsFailure(error)) throw error;
-    if (settings.tls === 'prefer') return await openWith(false);
+    if (!bindsChannel(settings)) return await openWith(false);
+    if (settings.tls === 'prefer')
+      throw new Refusal(
+        `${messageOf(error)}, but this host's server has ssl = on, and so koi requires TLS between them. ` +
+          'Give ssl the same value on all hosts, or add ssl to the "differs" setting',
+      );
     throw new Refusal(
       `${messageOf(error)}. Correct that server's certificate, or the "tls" setting`,
     );

@@ -59,6 +59,7 @@ function placeIn(setting: string): string {
 
 /**
  * Selects the settings that clients get. If koi's session or the role postgres overrides one, the files give the value.
+ * A listen_addresses in koi's own file, as 0.3.0 has written it, is not the host's choice.
  */
 const SETTINGS = `select name,
     case when source is null or source ~ 'client|user|database|global|session' then filed
@@ -68,7 +69,8 @@ const SETTINGS = `select name,
       coalesce(line.setting, boot_val, '') as filed
     from (select lower(name) as name, source, vartype, context, pending_restart, boot_val from pg_settings) as running
     full join (select distinct on (lower(name)) lower(name) as name, setting from pg_file_settings
-      where name is not null order by lower(name), seqno desc) as line using (name)) as joined
+      where name is not null and not (name = 'listen_addresses' and sourcefile ~ '^/run/koi')
+      order by lower(name), seqno desc) as line using (name)) as joined
   where context is distinct from 'internal' and (source is not null or name like '%.%') order by name`;
 
 /**
@@ -186,6 +188,7 @@ const Published = v.pipe(
       databases: Databases,
       unusableLocales: Texts,
       unboundAddresses: Texts,
+      isLocalOnly: v.optional(v.boolean()),
     }),
   }),
 );

@@ -3,6 +3,7 @@
 import * as v from 'valibot';
 import { BootFiles } from '../../io/boot-files.ts';
 import { keepingLastResult } from '../../io/last-result.ts';
+import { isOn } from '../core/configuration-facts.ts';
 import type { ServerSettings } from '../core/server-settings.ts';
 
 type RunFile =
@@ -44,6 +45,8 @@ export const USES_ARCHIVE = 'missing';
 const Flags = v.object({
   /** The host's own values of the mirrored settings at the server's start. */
   hostSettings: v.record(v.string(), v.string()),
+  /** Whether this host's server has `ssl = on`. */
+  offersTls: v.optional(v.boolean()),
   /** Why the last copy has failed. */
   copyError: v.optional(v.string()),
   /** The data directory that was last compared with the master: see foreign-start.ts. */
@@ -110,6 +113,12 @@ export class RunFiles extends BootFiles<RunFile> {
    */
   setFlags(changes: Partial<Flags>): void {
     this.write('flags', JSON.stringify({ ...this.flags, ...changes }));
+  }
+
+  /** Stores this host's value of the setting `ssl`, unless it is unknown. */
+  noteTls(ssl: string | undefined): void {
+    if (ssl !== undefined && isOn(ssl) !== (this.flags.offersTls ?? false))
+      this.setFlags({ offersTls: isOn(ssl) });
   }
 
   /** Clears the flags about the last postmaster before a start, since the next one may get the same process id. */

@@ -78,6 +78,32 @@ export interface Question<Answer> {
   readonly answer: AnswerSchema<Answer>;
 }
 
+/**
+ * Keeps a client that is about to connect from sending its password in any other way than by this SCRAM mechanism.
+ * Returns a function that throws unless the server has then proved that it knows the password too.
+ */
+function demandScram(client: Client, mechanism: string): () => void {
+  const refusal = new Refusal(
+    `the server has not proved by ${mechanism} that it knows koi's password. ` +
+      "Check that koi's lines come first in its pg_hba.conf, and that no proxy lies in between",
+  );
+  const { connection } = client;
+  const refuse = () => void connection.stream.destroy(refusal);
+  let hasProved = false;
+  // These listeners run before the driver's own, which then finds the socket closed.
+  connection.on('authenticationCleartextPassword', refuse).on('authenticationMD5Password', refuse);
+  connection.on('authenticationSASL', ({ mechanisms }: { mechanisms: readonly string[] }) => {
+    if (!mechanisms.includes(mechanism)) refuse();
+  });
+  // The driver checks the signature in this message.
+  connection.on('authenticationSASLFinal', () => {
+    hasProved = true;
+  });
+  return () => {
+    if (!hasProved) throw refusal;
+  };
+}
+
 export class Session {
   readonly #client: Client;
   #isStreaming = false;
@@ -91,14 +117,16 @@ export class Session {
    * has ended.
    */
   static async open(
-    config: ClientConfig & { replication?: string },
+    { mechanism, ...config }: ClientConfig & { replication?: string; mechanism?: string },
     onEnd?: () => void,
   ): Promise<Session> {
     const client = new Client({ database: 'postgres', application_name: 'koi-agent', ...config });
     // The statement that an error concerns is rejected with it, and an idle connection just ends.
     client.on('error', () => {});
+    const requireProof = mechanism === undefined ? undefined : demandScram(client, mechanism);
     try {
       await client.connect();
+      requireProof?.();
     } catch (error) {
       client.connection.stream.destroy();
       throw classified(error);

@@ -33,12 +33,12 @@ export async function dueRewrite(
   instance: Instance,
   connected: readonly Member[] = [],
 ): Promise<Rewrite | undefined> {
-  const { places, settings, invocation, orders } = instance;
+  const { places, settings, invocation } = instance;
   const before = textOf(places.rules, 'latin1');
   if (before === undefined) return undefined;
   const rules = ownRules(before, {
     members: invocation.members,
-    aliases: [...orders.electors, ...(await neighboursOf(invocation.members)), ...connected],
+    aliases: [...invocation.electors, ...(await neighboursOf(invocation.members)), ...connected],
     networks: settings.peerNetworks,
     requiresTls: settings.tls !== 'prefer',
     isChangedByHand: readMark(places.data, false).role === 'by-hand',

@@ -26,7 +26,7 @@ import {
 import { SEGMENT_NAME } from '../core/wal-names.ts';
 import { autoSetting, editAutoSetting } from '../server/auto-settings.ts';
 import type { Instance } from '../server/instance.ts';
-import { conninfoOf } from '../server/peer-connection.ts';
+import { conninfoOf, PROOF_OPTION } from '../server/peer-connection.ts';
 import { askSetting, type Places } from '../server/places.ts';
 import { signalServer } from '../server/postmaster.ts';
 import { booleanFrom, type Details, type ServerStatus } from '../server/questions.ts';
@@ -141,9 +141,9 @@ export async function valueAfterReload(
 function followLine(instance: Instance, source: Source | undefined): string {
   // Another manager may have left a primary in the host's own configuration.
   if (source === undefined) return "primary_conninfo = ''";
-  const { settings, invocation } = instance;
+  const { invocation } = instance;
   const prefix = instance.run.read('conninfo-prefix');
-  const target = conninfoOf(settings, [instance.memberOf(source.host)]);
+  const target = conninfoOf(instance.peerSettings, [instance.memberOf(source.host)]);
   const conninfo = `${prefix}${target} application_name=${invocation.host}`;
   return `primary_conninfo = ${quoted(`${conninfo}${SENDER_TIMEOUT}`)} # ${source.host} # epoch ${source.epoch ?? ''}`;
 }
@@ -279,7 +279,10 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
     source !== undefined && source.epoch === invocation.master?.epoch && reachesMaster;
   const written = run.read('follow.conf');
   const line = isCurrent || source === undefined ? followLine(instance, source) : written;
-  const essence = (one: string) => settingIn(one, 'primary_conninfo')?.replace(SENDER_TIMEOUT, '');
+  const essence = (one: string) => {
+    const conninfo = settingIn(one, 'primary_conninfo')?.replace(SENDER_TIMEOUT, '');
+    return PROOF_OPTION.test(written) ? conninfo : conninfo?.replace(PROOF_OPTION, '');
+  };
   const isOutdated = essence(line) !== essence(written) || isRecyclingDue(instance, serverStatus);
   const slots = changing.get('synchronized_standby_slots');
   const isLoaded =

@@ -160,12 +160,13 @@ async function copyPrimary(
   wal: string | undefined,
   task: JobTask,
 ): Promise<void> {
-  const { data, settings, run } = instance;
+  const { data, run } = instance;
   const copy = newCopyIn(data);
   task.say(`koi now copies all data from ${master.name} to ${copy}`);
   const places = ['-D', copy, ...(wal === undefined ? [] : [`--waldir=${wal}`])];
   // By this name the servers keep the WAL that follows the copy. With the host's own name it would confirm commits.
-  const source = `${conninfoOf(settings, [master])} application_name=${walSlotOf(instance.invocation.host)}`;
+  const name = walSlotOf(instance.invocation.host);
+  const source = `${conninfoOf(instance.peerSettings, [master])} application_name=${name}`;
   const words = [...places, '-X', 'stream', '-c', 'fast', '-d', source];
   const activity = `is copying the data from ${master.name}`;
   const { succeeded, errors } = await runWithProgress(

@@ -1,7 +1,9 @@
 // Makes a checkpoint before a shutdown, so that the shutdown has little left to write.
 import type { Duration } from '@koi/lib/base/time';
-import type { Task } from '../../io/database.ts';
+import { howToAccept } from '../../core/rules/accepted-losses.ts';
+import { Declined, type Task } from '../../io/database.ts';
 import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
+import { risksIn } from '../server/found-risks.ts';
 import type { Instance } from '../server/instance.ts';
 import { booleanFrom } from '../server/questions.ts';
 
@@ -33,5 +35,15 @@ export async function flushWhenIdle(
   const rests = () => instance.local.ask(CHECKPOINTER_RESTS);
   if (!(await becomesTrue(rests, { limit, signal: task.signal, every: 50 })))
     return { finding: 'early' };
-  return void (await flush(instance, limit, task));
+  await flush(instance, limit, task);
+  if (instance.invocation.action === 'before-demote') await declineIfLossy(instance);
+  return undefined;
+}
+
+/** Declines a switchover that would destroy data. The leader knows only of what the last status has found. */
+async function declineIfLossy({ data, places, settings }: Instance): Promise<void> {
+  const accepted: readonly string[] = settings.mayLose;
+  const risk = (await risksIn(data, places.version)).find(({ kind }) => !accepted.includes(kind));
+  if (risk !== undefined)
+    throw new Declined(`${risk.text}: ${risk.remedy}, ${howToAccept(risk.kind)}`);
 }

@@ -2,11 +2,13 @@
 // that stood still would keep all WAL.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { type Check, checkOf } from '../../core/facts/check.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { inSyncOf } from '../../core/stored/stored-value.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
+import { now } from '../../io/waiting.ts';
 import { archiveNeedsFrom } from '../core/archive-backlog.ts';
-import { slotWarnings } from '../core/slot-rules.ts';
+import { lostSlotsWarning, unusedSlotWarnings } from '../core/slot-rules.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
 import { storeBacklog } from '../server/backlog-file.ts';
@@ -26,16 +28,16 @@ const STATEMENTS: Readonly<Record<SlotChange['kind'], string>> = {
 };
 
 /**
- * Creates, advances and drops the slots with which this server keeps WAL for the other hosts. Resolves with warnings
- * about slots. `heard`: the positions of the master's standbys at the last login.
+ * Creates, advances and drops the slots with which this server keeps WAL for the other hosts. Resolves with the
+ * checks that warn about slots. `heard`: the positions of the master's standbys at the last login.
  */
 export async function keepWal(
   instance: Instance,
   serverStatus: ServerStatus,
   heard: Receivers,
   segmentBytes: number,
-): Promise<readonly string[]> {
-  const { invocation, run, agent } = instance;
+): Promise<readonly Check[]> {
+  const { invocation, run, agent, settings } = instance;
   // koi-runner has not heard of the hosts, or there has been no primary yet.
   if (invocation.members.length === 0 || invocation.value === '') return [];
   const { slots, most, checkpoint } = await instance.local.ask(SLOTS);
@@ -67,13 +69,18 @@ export async function keepWal(
     freeBytes,
     spareSlots,
   });
-  if (!serverStatus.isStandby)
-    warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
+  if (!serverStatus.isStandby) warnings.push(...unusedSlotWarnings(slots));
   // On a full disk, the slots must still advance.
   await storeBacklog(instance, serverStatus.isStandby).catch((error) =>
     warnings.push(`koi cannot record which WAL has not been archived yet: ${messageOf(error)}`),
   );
-  if (changes.length === 0) return warnings;
+  const mayLose = serverStatus.isStandby || settings.mayLose.includes('logical-slots');
+  const loss = mayLose ? undefined : lostSlotsWarning(slots, ownSlot(instance) !== undefined);
+  const checks = [
+    checkOf('replication-slots', 'warning', warnings.join('. ') || undefined, now()),
+    checkOf('keeps-logical-slots', 'warning', loss, now(), 'step-down'),
+  ].filter(({ result }) => result !== 'passed');
+  if (changes.length === 0) return checks;
   // These statements wait for the disk, and the status queries must not wait behind them.
   await instance.withServer(CHANGE_MAX, async (session) => {
     for (const change of changes) {
@@ -82,5 +89,5 @@ export async function keepWal(
       if (kind === 'drop') agent.log(`dropped the replication slot ${slot}: ${change.why}`);
     }
   });
-  return warnings;
+  return checks;
 }

@@ -56,7 +56,7 @@ async function replayArguments(
   places: Places,
   task: JobTask,
 ): Promise<readonly string[]> {
-  const { run, settings, invocation } = instance;
+  const { run, invocation } = instance;
   const others = otherMembers(invocation);
   const prefix = conninfoPrefix(serverVariables({ run, places }));
   run.write('restoring.conf', configurationText(instance, places, walMax(places.data), ''));
@@ -73,7 +73,7 @@ async function replayArguments(
     ['log_destination', 'stderr'],
     [
       'primary_conninfo',
-      `${prefix}${conninfoOf(settings, others)} target_session_attrs=read-write application_name=koi.new`,
+      `${prefix}${conninfoOf(instance.peerSettings, others)} target_session_attrs=read-write application_name=koi.new`,
     ],
   ]);
   const restore = all.get('restore_command');

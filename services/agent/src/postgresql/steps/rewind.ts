@@ -64,12 +64,16 @@ export async function findTimelineFacts(
   };
 }
 
-function rewindArguments({ run, settings }: Instance, master: Master, directory: string): string[] {
+function rewindArguments(
+  { run, peerSettings }: Instance,
+  master: Master,
+  directory: string,
+): string[] {
   return [
     '-D',
     directory,
     `--config-file=${run.pathOf('postgresql.conf')}`,
-    `--source-server=${conninfoOf(settings, [master])}`,
+    `--source-server=${conninfoOf(peerSettings, [master])}`,
   ];
 }
 

@@ -10,6 +10,7 @@ import { isReadReplica } from '../../core/rules/read-replica.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
 import { findFullDirectory } from '../../io/disk-probe.ts';
+import { bindableAmong, neededAddresses } from '../../io/needed-addresses.ts';
 import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { untilFindable } from '../../io/server-processes.ts';
@@ -18,6 +19,7 @@ import { pause } from '../../io/waiting.ts';
 import { copyAdvice } from '../core/copy-advice.ts';
 import { fatalMessagesIn } from '../core/harmless-text.ts';
 import {
+  addressesIn,
   DELAY,
   FIXED,
   HOST_SETTINGS,
@@ -79,7 +81,7 @@ export async function commandLineOf(
     own,
     commits: invocation.commits,
     host: invocation.host,
-    address: instance.memberOf(invocation.host).address,
+    addresses: await neededAddresses(invocation),
     hostCount: invocation.members.length,
     isReadReplica: isReadReplica(invocation),
     archiveSwitch: run.pathOf(USES_ARCHIVE),
@@ -251,6 +253,12 @@ export async function launch(
 ): Promise<void> {
   const { run, data } = instance;
   await takeFromSystemd(instance, task);
+  // PostgreSQL skips an address that it cannot bind.
+  await bindableAmong(
+    addressesIn(settings.get('listen_addresses') ?? ''),
+    instance.invocation,
+    task,
+  );
   await killServer(instance, task);
   await removeLeftovers(instance);
   await noteOwnStart(instance);

@@ -10,7 +10,7 @@ import { processesNamed, processText, worksIn } from '../../io/server-processes.
 import { ruleAgainstPostgres } from '../core/access-rules.ts';
 import type { Instance } from '../server/instance.ts';
 import { readRolePassword } from '../server/passfile.ts';
-import { askSetting } from '../server/places.ts';
+import { askSetting, hasData } from '../server/places.ts';
 import { booleanFrom, textsFrom } from '../server/questions.ts';
 import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from '../server/session.ts';
 import { socketOf } from '../server/settings.ts';
@@ -26,6 +26,19 @@ export function getsFirstPrimary({ invocation }: Instance): boolean {
   return invocation.value === '' && invocation.host === invocation.firstHost;
 }
 
+/** Finds out whether the server will offer TLS, since a copy or a rewind connects to the primary before it runs. */
+async function noteConfiguredTls({ places, run }: Instance): Promise<void> {
+  const { bin, data, configuration } = places;
+  const file = join(configuration, 'postgresql.conf');
+  const { succeeded, out } = await askSetting(
+    bin,
+    'ssl',
+    hasData(data) ? data : configuration,
+    file,
+  );
+  if (succeeded) run.noteTls(out);
+}
+
 /**
  * Rejects with the reason if koi cannot run a server on this host: unusable paths, data of another major version, or no
  * password for the role koi. Looks up the paths again if neither a server nor a repair runs.
@@ -35,6 +48,7 @@ export async function checkHost(instance: Instance): Promise<void> {
     await instance.findPlaces();
   const { places, settings } = instance;
   if (places.doubt !== undefined) throw new Error(places.doubt);
+  await noteConfiguredTls(instance);
   const paths = [
     places.data,
     places.configuration,

@@ -1,13 +1,20 @@
 // What each status corrects in a server of any role (A3).
 import type { Duration } from '@koi/lib/base/time';
+import { isMaster } from '../../core/facts/invocation.ts';
 import { once } from '../../core/rules/rule-moves.ts';
-import { loginSettings, roleSettings, SURVIVE_FULL_DISK } from './decided-settings.ts';
+import {
+  loginSettings,
+  MIN_REPLICAS,
+  roleSettings,
+  SURVIVE_FULL_DISK,
+} from './decided-settings.ts';
 import { hasRestartedWithOlderData } from './restarted-data.ts';
 import {
   masterToFollow,
   type RedisMove,
   type RedisRule,
   type RedisSituation,
+  replicaOf,
   savesDumps,
 } from './situation.ts';
 import { type Answering, NOBODY } from './snapshot.ts';
@@ -33,6 +40,19 @@ export function correctSetting(
 
 function restoredSettingText(name: string): string {
   return `${name} was changed outside of koi, which controls this setting: koi is changing it back`;
+}
+
+/**
+ * Whether this master has to refuse writes when it hears no replica. It then stops confirming them if it is cut off,
+ * since a broken network closes no connection, and only the leader can take a silent replica out of the set. A replica
+ * that has closed its connection has merely ended, and the master goes on without it.
+ */
+function awaitsReplica(situation: RedisSituation<Answering>): boolean {
+  const { invocation, inSync, server } = situation;
+  if (!isMaster(situation) || server.source !== undefined) return false;
+  return invocation.members.some(
+    (member) => inSync.members.includes(member.name) && replicaOf(situation, member)?.isOnline,
+  );
 }
 
 /** Whether the server is configured to replicate from a server that is not koi's. */
@@ -87,12 +107,25 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
         : undefined,
   },
   {
+    name: 'refuse-writes-if-cut-off',
+    about:
+      'While a replica in sync is connected, the master confirms writes only as long as it hears a replica.',
+    move: (situation) => {
+      const { settings, server } = situation;
+      const isAutomatic =
+        settings.minReplicasToWrite === 0 && Number(server.config?.get(MIN_REPLICAS)) <= 1;
+      return isAutomatic
+        ? correctSetting(situation, [[MIN_REPLICAS, `${Number(awaitsReplica(situation))}`]])
+        : undefined;
+    },
+  },
+  {
     name: 'put-settings-back',
     about: 'If somebody has changed a setting that koi decides, koi puts it back.',
     move: (situation) =>
       correctSetting(
         situation,
-        [...roleSettings(situation.settings), SURVIVE_FULL_DISK],
+        [...roleSettings(situation.settings, awaitsReplica(situation)), SURVIVE_FULL_DISK],
         restoredSettingText,
       ),
   },

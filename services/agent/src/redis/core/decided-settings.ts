@@ -4,6 +4,8 @@ import type { ServerSettings } from './snapshot.ts';
 /** The setting that keeps a replica from exiting when it cannot save. Redis 6.2 does not know it. */
 export const SURVIVE_FULL_DISK = ['replica-ignore-disk-write-errors', 'yes'] as const;
 
+export const MIN_REPLICAS = 'min-replicas-to-write';
+
 /**
  * Returns the Redis settings with which a replica logs in to its master: `masterauth`, and `masteruser` if a user is
  * configured.
@@ -15,9 +17,12 @@ export function loginSettings({ password, user }: ServerSettings): ReadonlyMap<s
 
 /**
  * Returns the replication settings that koi enforces on every server, by name, such as `replica-read-only` and
- * `min-replicas-to-write`.
+ * `min-replicas-to-write`. With `awaitsReplica`, a master needs at least one replica.
  */
-export function roleSettings({ minReplicasToWrite }: ServerSettings): ReadonlyMap<string, string> {
+export function roleSettings(
+  { minReplicasToWrite }: ServerSettings,
+  awaitsReplica = false,
+): ReadonlyMap<string, string> {
   return new Map([
     ['replica-read-only', 'yes'],
     // Otherwise a replica evicts keys that its master keeps.
@@ -25,7 +30,7 @@ export function roleSettings({ minReplicasToWrite }: ServerSettings): ReadonlyMa
     // The master recognises its replicas by their real addresses and ports.
     ['replica-announce-ip', ''],
     ['replica-announce-port', '0'],
-    ['min-replicas-to-write', `${minReplicasToWrite}`],
+    [MIN_REPLICAS, `${Math.max(minReplicasToWrite, Number(awaitsReplica))}`],
     ['min-replicas-max-lag', '2'],
   ]);
 }

@@ -27,7 +27,42 @@ const LEFT_BEHIND = {
   demote: { seen: { server: ALONE } },
 };
 
+const needing = (replicas: string) => new Map([['min-replicas-to-write', replicas]]);
+const WITH_B = { ...MASTER, inSync: { commits: 'off', members: ['a', 'b'], next: [] } } as const;
+
 const ROWS: Readonly<Record<string, Row>> = {
+  'a master with a connected replica in sync confirms writes only while it hears a replica': {
+    given: WITH_B,
+    seen: { server: { ...WRITABLE, config: needing('0') } },
+    effects: { correct: { seen: { server: { ...WRITABLE, config: needing('1') } } } },
+    steps: ['set min-replicas-to-write'],
+    ending: 'promoted',
+    reports: { isSetInForce: true },
+  },
+  'it goes on alone once that replica has closed its connection': {
+    given: WITH_B,
+    seen: { server: { ...WRITABLE, replicas: [], config: needing('1') } },
+    effects: { correct: { seen: { server: { ...WRITABLE, replicas: [], config: needing('0') } } } },
+    steps: ['set min-replicas-to-write'],
+    ending: 'promoted',
+  },
+  'and once the leader has taken a silent replica out of the set': {
+    given: { ...MASTER, inSync: { commits: 'off', members: ['a'], next: [] } },
+    seen: { server: { ...WRITABLE, config: needing('1') } },
+    effects: { correct: { seen: { server: { ...WRITABLE, config: needing('0') } } } },
+    steps: ['set min-replicas-to-write'],
+    ending: 'promoted',
+  },
+  'a former master needs no replica when it is promoted again': {
+    given: ELECTED,
+    seen: { server: { ...REPLICA, config: needing('1') } },
+    effects: {
+      correct: { seen: { server: { ...REPLICA, config: needing('0') } } },
+      promote: { seen: { server: { ...WRITABLE, config: needing('0') } } },
+    },
+    steps: ['set min-replicas-to-write', 'promote'],
+    ending: 'ok',
+  },
   'D10: a read replica serves readers, and is no standby': {
     given: READ_REPLICA,
     ending: 'live',
@@ -49,11 +84,6 @@ const ROWS: Readonly<Record<string, Row>> = {
     seen: { server: { ...ALONE, hasKeys: false }, loaded: RESTARTED },
     ending: 'live',
     reports: { readReplica: 'unready', position: '0' },
-  },
-  'D10: its settings accept no loss': {
-    given: { ...READ_REPLICA, ...SEALING, acceptedLoss: 7 },
-    ending: 'live',
-    reports: { acceptsLoss: false, position: '7.500' },
   },
   'D10: it is a standby while it is in sync': { given: { readReplicas: ['a'] }, ending: 'standby' },
   'D10: a master reports its lag, but never that it keeps up': {

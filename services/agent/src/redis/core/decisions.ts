@@ -113,7 +113,8 @@ function endOfStatus(situation: RedisSituation, { ending, say, reports }: End): 
     ...common,
     ...progressOf(answered),
     data: dataAndPositionOf(answered).data,
-    pending: PENDING[password],
+    pending: [...PENDING[password], ...situation.pending],
+    checks: [...common.checks, ...situation.warnings],
     ...(ending === 'standby' && { takeover: estimateTakeover(server) }),
     ...(isSettled && { rest: IDLE_STATUS_INTERVAL }),
   });

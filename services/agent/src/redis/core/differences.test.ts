@@ -95,6 +95,12 @@ const ROWS: readonly (readonly [string, Changes, Changes, RegExp])[] = [
   ['no TLS', config({ 'tls-port': '6380' }), config({ 'tls-port': '0' }), FAILS],
   ['fewer addresses', config({ bind: '* -::*' }), config({ bind: '192.0.2.2 127.0.0.1' }), FAILS],
   ['only loopback', config({ bind: '192.0.2.1' }), config({ bind: '127.0.0.1 -::1' }), FAILS],
+  [
+    'no removed virtual address',
+    config({ bind: '-192.0.2.1 -192.0.2.9 127.0.0.1' }),
+    config({ bind: '-192.0.2.2 127.0.0.1' }),
+    NOTHING,
+  ],
   ['its own address', config({ bind: '192.0.2.1' }), config({ bind: '192.0.2.2' }), NOTHING],
   [
     'protected mode',

@@ -7,6 +7,7 @@ import {
   shortened,
   unboundAddress,
 } from '../../core/rules/differences.ts';
+import { missesClients } from '../../core/rules/listening.ts';
 import { withPrimaryWarnings } from '../../core/rules/turned-roles.ts';
 import { userDifferences } from './user-differences.ts';
 import type { Categories } from './user-rights.ts';
@@ -36,6 +37,8 @@ export interface RedisPair {
   readonly categories?: Categories;
   /** This host's certificate for clients, if it has expired. */
   readonly expiredFile: string | undefined;
+  /** The addresses to which the group's services send clients. */
+  readonly clientAddresses?: readonly string[];
   /** The numeric addresses in its bind, except loopback and the hosts' own. */
   readonly movable?: readonly string[];
   /** The addresses of `movable` that this server has not bound. */
@@ -65,8 +68,9 @@ export function addressesIn(bind = ''): readonly string[] {
   return (bind || '*').split(' ').map((address) => address.replace(/^-/, ''));
 }
 
+/** Counts the addresses of a host's own configuration. koi puts its optional ones before them. */
 function reachOfBind(bind: string): number {
-  return countNetworkAddresses(addressesIn(bind));
+  return countNetworkAddresses(addressesIn(bind.replace(/^(-[^* ]+ )+/, '')));
 }
 
 /** Whether a setting's value `own`, in place of the master's `wanted`, would turn clients away. */
@@ -84,7 +88,7 @@ function turnsAway(name: string, own: string, wanted: string, { here }: RedisPai
     case 'tls-auth-clients':
       return isOn('tls-port') && own === 'yes';
     case 'bind':
-      return reachOfBind(own) < reachOfBind(wanted);
+      return reachOfBind(own) <= reachOfBind(wanted);
     case 'protected-mode':
       return (
         own === 'yes' &&
@@ -101,7 +105,9 @@ function settingDifferences(pair: RedisPair): readonly Difference[] {
   const { here, master } = pair;
   return [...(master.config ?? [])].flatMap(([name, wanted]) => {
     const own = here.config?.get(name) ?? wanted;
-    const isAlike = name === 'bind' && reachOfBind(own) === reachOfBind(wanted);
+    const hasSameReach = name === 'bind' && reachOfBind(own) === reachOfBind(wanted);
+    const isAlike =
+      hasSameReach && !missesClients(addressesIn(own), addressesIn(wanted), pair.clientAddresses);
     if (own === wanted || isAlike || OWN_SETTING.test(name)) return [];
     return {
       name,
@@ -111,7 +117,7 @@ function settingDifferences(pair: RedisPair): readonly Difference[] {
         : `${name} has a different value here than on ${master.host}`,
       remedy:
         name === 'bind'
-          ? "Add this host's addresses to it, and run koi-admin restart"
+          ? 'Make sure that bind is alike on both hosts, and run koi-admin restart'
           : COPY_AND_RESTART,
     };
   });

@@ -3,10 +3,11 @@ import type { Duration } from '@koi/lib/base/time';
 import { lastOutcome } from '../../core/facts/call-memory.ts';
 import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { NO_SET_YET } from '../../core/stored/stored-value.ts';
+import { correctSetting } from './chore-rules.ts';
+import { MIN_REPLICAS } from './decided-settings.ts';
 import { masterReports } from './reports.ts';
 import { askDataHolders, passedOverBy, unstoredPassedOver, whyOutdated } from './restarted-data.ts';
 import {
-  acceptsLoss,
   hasLostData,
   hasOtherInSync,
   ofAnswering,
@@ -59,7 +60,7 @@ function isRepeated({ clusterValue, invocation }: RedisSituation): boolean {
  */
 function needsData(situation: RedisSituation): boolean {
   const isWaived = situation.needed?.data === '0' && !isRepeated(situation);
-  return situation.clusterValue !== undefined && !isWaived && !acceptsLoss(situation);
+  return situation.clusterValue !== undefined && !isWaived;
 }
 
 /** Whether the server may lack writes up to the position that koi demands. */
@@ -175,6 +176,13 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
   },
   ...ofAnswering([
     ...OBJECTIONS,
+    {
+      name: 'need-no-replica-at-first',
+      about: 'A former master stops waiting for the replica that it had then.',
+      move: (situation) =>
+        situation.server.source &&
+        correctSetting(situation, [[MIN_REPLICAS, `${situation.settings.minReplicasToWrite}`]]),
+    },
     {
       name: 'promote',
       about: 'The server is promoted.',

@@ -169,12 +169,10 @@ function standBy(situation: RedisSituation<Answering>): End {
   const { invocation, clusterValue } = situation;
   // D10: a read replica is never ready to be promoted, so the leader does not choose it.
   const ending = isReadReplica(invocation) ? 'live' : 'standby';
-  const reports = { acceptsLoss: acceptsLoss(situation) && ending === 'standby' };
-  if (!invocation.isSealing || clusterValue === undefined) return end(ending, undefined, reports);
+  if (!invocation.isSealing || clusterValue === undefined) return end(ending);
   const { position } = dataAndPositionOf(situation);
   const why = whyOutdated(situation) ?? 'has no data, and the last master had some';
   return end(ending, position === '0' ? why : undefined, {
-    ...reports,
     position,
     ...listedHosts(clusterValue, invocation),
   });

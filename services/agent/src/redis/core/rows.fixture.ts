@@ -37,6 +37,8 @@ export const INVOCATION: Invocation = {
   isKept: true,
   commits: 'available',
   firstHost: '',
+  electors: [],
+  clientAddresses: [],
   acceptedLoss: undefined,
   readReplicas: [],
   delay: 0,
@@ -86,6 +88,8 @@ export function silent(silence: Silence, isStalled = false): Unanswered {
 }
 
 export const SNAPSHOT: RedisSnapshot = {
+  pending: [],
+  warnings: [],
   settings: {
     passwordFile: '/password',
     password: 'secret',

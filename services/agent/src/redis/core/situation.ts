@@ -74,7 +74,10 @@ export function ofSilent(rules: readonly RedisRule<Unanswered>[]): readonly Redi
   return ofServer('silent', rules);
 }
 
-/** Whether the administrator allows a loss of data: the setting `accept-loss` names the epoch of the stored value. */
+/**
+ * Whether the administrator lets this host discard its data for the master's: the setting `accept-loss` names the epoch
+ * of the stored value. That allows no takeover, so a line that is forgotten in the file does no harm.
+ */
 export function acceptsLoss({ clusterValue, invocation }: RedisSituation): boolean {
   return clusterValue !== undefined && invocation.acceptedLoss === clusterValue.epoch;
 }

@@ -1,7 +1,7 @@
 // What the agent has just seen of its Redis server.
 import type { Duration } from '@koi/lib/base/time';
 import type { DataPoint } from '@koi/lib/protocol/in-sync-set';
-import type { Bytes, Probe, Probes } from '../../core/facts/check.ts';
+import type { Bytes, Check, Probe, Probes } from '../../core/facts/check.ts';
 import type { Comparison } from '../../core/rules/differences.ts';
 import type { Inheritance } from '../../core/rules/turned-roles.ts';
 import type { DiskPoint } from './disk-data.ts';
@@ -134,6 +134,10 @@ export interface Loaded {
 }
 
 export interface RedisSnapshot {
+  /** What waits for a restart of the server, apart from a password. */
+  readonly pending: readonly string[];
+  /** The warnings about its addresses. */
+  readonly warnings: readonly Check[];
   readonly settings: ServerSettings;
   /** The data that the master needs (D4), as koi has them: Redis' positions have forms of their own. */
   readonly needed: DataPoint | undefined;

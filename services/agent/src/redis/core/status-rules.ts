@@ -165,7 +165,9 @@ const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
       'A server that takes writes reports that it is promoted, and as master also its replicas.',
     move: (situation) => {
       if (situation.server.source !== undefined) return undefined;
-      return end('promoted', undefined, isMaster(situation) ? masterReports(situation) : {});
+      if (!isMaster(situation)) return end('promoted', undefined, {});
+      // D14: the rules before this one have adapted min-replicas-to-write to the set.
+      return end('promoted', undefined, { ...masterReports(situation), isSetInForce: true });
     },
   },
 ];

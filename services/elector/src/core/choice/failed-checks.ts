@@ -79,14 +79,14 @@ export function awaitedAnswer(report: Report | undefined): string {
 }
 
 /**
- * Returns the checks in a report that were tried, have failed, and prevent the action `what`. For `restart` and
- * `restore`, which no takeover needs, warnings count too.
+ * Returns the checks in a report that were tried, have failed, and prevent the action `what`. For `restart`,
+ * `restore` and `step-down`, which no takeover needs, warnings count too.
  */
 export function checksAgainst(
   what: Prevented,
   report: Pick<Report, 'services'> | undefined,
 ): readonly FailedCheck[] {
-  const find = what === 'restart' || what === 'restore' ? openChecks : failedChecks;
+  const find = ['restart', 'restore', 'step-down'].includes(what) ? openChecks : failedChecks;
   return find(report ?? { services: [] }).filter(
     ({ prevents, untried }) => prevents === what && !untried,
   );

@@ -21,10 +21,11 @@ export function confirmsCommits({ name, report }: RosterEntry, input: RuleInput)
   if (name === charter.master || !roster.heard(master, now) || master.report.state !== 'master')
     return false;
   const waitsForIt = ({ service, number, members, next, commits }: InSyncSet) => {
-    if (commits === 'off') return false;
+    const told = master.report.services.find((one) => one.name === service)?.replication;
+    // Without waiting commits, only a master that confirms its sets relies on them, as Redis does to notice a cut.
+    if (commits === 'off' && !told?.inForce) return false;
     if (members.includes(name)) return commits !== 'strict' || members.length > 2;
     if (next.includes(name)) return true;
-    const told = master.report.services.find((one) => one.name === service)?.replication;
     return isLeaving(report, service) && told?.inForce !== number;
   };
   return charter.inSync.some(waitsForIt);

@@ -7,6 +7,7 @@ import type { ElectorOptions } from '../facts/options.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { DataQuestion } from './data-question.ts';
 import { rejection } from './eligibility.ts';
+import { awaitedLastMaster } from './last-master.ts';
 import { isCatchingUp } from './read-replicas.ts';
 import type { RuleInput } from './rule-input.ts';
 import type { Choice } from './rules.ts';
@@ -51,7 +52,7 @@ export function obstacle(input: ObstacleInput): Waiting | undefined {
   }
   const arrival = describeArrival(input.charter);
   if (arrival !== undefined) return { rule: 'service-moves', text: arrival, until: NEVER };
-  const waited = firstStart(input) ?? awaitedTarget(input);
+  const waited = firstStart(input) ?? awaitedTarget(input) ?? awaitedLastMaster(input);
   if (waited !== undefined) return waited;
   const promoted = stillPromoted(input, input.gone);
   if (promoted === undefined) return awaitedData(input);

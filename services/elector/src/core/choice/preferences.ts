@@ -34,6 +34,8 @@ export type Candidate = ReportedEntry & {
   readonly lacks: readonly string[];
   /** Whether its takeover would take longer than the limit. */
   readonly isSlow: boolean;
+  /** M18: whether it is the last master, and all hosts have been down since. */
+  readonly isOnlyCurrent?: boolean;
 };
 
 interface Preference {
@@ -60,6 +62,12 @@ export const PREFERENCES: readonly Preference[] = [
     reason: (report) => `it has the most data (${describeData(report)})`,
     behind: (report) => `it has less data (${describeData(report)})`,
     compare: (a, b) => compareData(a.report, b.report),
+  },
+  {
+    name: 'last-master',
+    reason: () => 'it was the master when all hosts went down',
+    behind: () => 'it was not the master when all hosts went down',
+    compare: (a, b) => Number(a.isOnlyCurrent === true) - Number(b.isOnlyCurrent === true),
   },
   {
     name: 'no-failed-check',

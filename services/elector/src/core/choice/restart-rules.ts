@@ -18,6 +18,7 @@ import {
 } from './failed-checks.ts';
 import type { RuleInput } from './rule-input.ts';
 import { electable, prefer, withoutDrawbacks } from './rules.ts';
+import { lossOfStepDown } from './step-down-loss.ts';
 import { objectionTo } from './successor-objection.ts';
 
 const UP: readonly ServiceState[] = ['started', 'promoting', 'promoted', 'demoting'];
@@ -94,7 +95,8 @@ function harmOfRestart(host: string, input: RuleInput): string | undefined {
   if (isPausedReplica(host, input))
     return `a restart would resume the paused replay on ${host}: resume it first, or leave the host out`;
   const [check] = checksAgainst('restart', heardReport(host, input));
-  return check && `${check.service} on ${host} ${describeRestartHarm(check)}`;
+  if (check === undefined) return lossOfStepDown(host, input);
+  return `${check.service} on ${host} ${describeRestartHarm(check)}`;
 }
 
 /** Returns why no host could take over from the master, and how to restart it anyway. */

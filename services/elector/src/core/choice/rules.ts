@@ -4,7 +4,9 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Rejection } from '../facts/charter.ts';
 import type { ChoiceRule } from '../facts/rule-names.ts';
 import { rejection, unheardRejection } from './eligibility.ts';
+import { onlyCurrentHost } from './last-master.ts';
 import { type Candidate, describePromotionHold, PREFERENCES } from './preferences.ts';
+import { hasRebooted } from './rebooted-master.ts';
 import { type ReportedEntry, uptimeNow } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { lastMasterOf, missedServices } from './service-differences.ts';
@@ -38,7 +40,9 @@ export function candidateOf(entry: ReportedEntry, input: RuleInput): Candidate {
   const report = { ...entry.report, uptime: uptimeNow(entry, now) };
   const roles = (charter.otherMasters ?? []).filter((master) => master === entry.name).length;
   const lacks = missedServices(report, lastMasterOf(input)?.report);
-  return { ...entry, report, roles, lacks, isSlow: slownessOf(entry.name, input) !== undefined };
+  const isSlow = slownessOf(entry.name, input) !== undefined;
+  const isOnlyCurrent = hasRebooted(entry, charter) && onlyCurrentHost(input) === entry.name;
+  return { ...entry, report, roles, lacks, isSlow, isOnlyCurrent };
 }
 
 /**

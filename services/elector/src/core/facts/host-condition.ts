@@ -14,6 +14,8 @@ export interface HostCondition {
   readonly diskProblem: string;
   /** The notifications that this elector sends or has sent. Absent if there are none. */
   readonly deliveries?: Deliveries | undefined;
+  /** Whether it would notify nobody, although the administrator has not declined notifications. Absent: no. */
+  readonly lacksReceiver?: boolean | undefined;
   /** Whether the elector is shutting down in order. Absent: no. */
   readonly stopping?: boolean | undefined;
   /** How long the last write of its record took. Absent: it was quick, or is long ago. */

@@ -54,6 +54,9 @@ export const CHANGE = {
   /** The same for a watchdog that would not reset its host (W1). */
   watchdogFailed: 'watchdog-failed',
   watchdogWorks: 'watchdog-works',
+  /** The same for a certificate that expires within 90 days. */
+  certificateExpires: 'certificate-expires',
+  certificatesLast: 'certificates-last',
 } as const;
 
 export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];
@@ -61,6 +64,7 @@ export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];
 const PREFERENCE_RULES = [
   'not-declined',
   'most-data',
+  'last-master',
   'no-failed-check',
   'quick-takeover',
   'highest-priority',
@@ -135,6 +139,7 @@ export type WaitRule =
   | 'unknown-holder'
   | 'elected-in-vain'
   | 'first-start'
+  | 'last-master-awaited'
   | 'target-awaited'
   | 'still-promoted'
   | 'service-moves'

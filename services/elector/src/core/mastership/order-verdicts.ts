@@ -5,6 +5,7 @@ import { servesAsMaster } from '@koi/lib/protocol/report';
 import { chooseSurvivor, type LossInput } from '../choice/best-survivor.ts';
 import { describeUnknownRunner } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
+import { checksAgainst } from '../choice/failed-checks.ts';
 import { forgottenMembers, objectionToForgetting } from '../choice/forgotten-service.ts';
 import { describeHeldDecline } from '../choice/held-decline.ts';
 import { recentFailureAge } from '../choice/preferences.ts';
@@ -13,6 +14,7 @@ import { heardReport, objectionToRestart, restartOrder } from '../choice/restart
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { serviceNames } from '../choice/service-restart.ts';
+import { lossOfStepDown } from '../choice/step-down-loss.ts';
 import { objectionTo } from '../choice/successor-objection.ts';
 import {
   type Charter,
@@ -63,7 +65,7 @@ export function judgeCommand(
     case 'promote':
       return judgePromote(command, input);
     case 'demote':
-      return judgeDemote(charter);
+      return judgeDemote(input);
     case 'elect': {
       if (!charter.manual) return HOLDS;
       const text = 'an administrator ended manual mode: koi will elect a master again';
@@ -73,7 +75,7 @@ export function judgeCommand(
       return judgeMaintenance(command.on, charter);
     case 'start':
     case 'stop':
-      return judgeStop(command.runner, command.kind === 'stop', charter);
+      return judgeStop(command.runner, command.kind === 'stop', input);
     case 'recover': {
       const recovery = incrementCounters(charter.recovery, command.runner, charter);
       const text = `an administrator recovered ${command.runner ?? 'all runners'}: failures are cleared`;
@@ -142,7 +144,12 @@ function judgePromote(
       `${runner} cannot be master: ${against.reason}${remedy}`,
     );
   }
-  // `force` overrides the next two objections only: the runner might fail again or serve badly, but nothing worse.
+  // An administrator must be able to get clients away from a master that does not serve them.
+  const isRescue =
+    forced && checksAgainst('serving', heardReport(charter.master, input)).length > 0;
+  const destroyed = isRescue ? undefined : lossOfStepDown(charter.master, input);
+  if (destroyed !== undefined) return refused('RUNNER_IN_USE', destroyed);
+  // Otherwise `force` overrides only the next two objections: at worst, the runner fails again or serves badly.
   const { promotionHold } = input.options;
   const ago = recentFailureAge(roster.get(runner)?.report, promotionHold);
   if (ago !== undefined && !forced) {
@@ -207,9 +214,12 @@ function remedyForReplica(runner: string, charter: Charter): string {
 }
 
 /** Judges `demote`, which only turns on manual mode. The charter keeps the current master until it is released. */
-function judgeDemote(charter: Charter): OrderVerdict {
+function judgeDemote(input: RuleInput): OrderVerdict {
+  const { charter } = input;
   if (charter.maintenance) return inMaintenance('demoting the master');
   if (charter.manual) return HOLDS;
+  const loss = lossOfStepDown(charter.master, input);
+  if (loss !== undefined) return refused('RUNNER_IN_USE', loss);
   const text =
     'an administrator demoted the master: no new master is elected until an administrator asks for one';
   return change({ manual: true, target: undefined }, charter.master ?? '', 'demote', text);
@@ -224,8 +234,11 @@ function judgeMaintenance(on: boolean, charter: Charter): OrderVerdict {
   return change({ maintenance: on, maintenanceChange }, '', 'maintenance', text);
 }
 
-function judgeStop(runner: string, stops: boolean, charter: Charter): OrderVerdict {
+function judgeStop(runner: string, stops: boolean, input: RuleInput): OrderVerdict {
+  const { charter } = input;
   if (charter.stopped.includes(runner) === stops) return HOLDS;
+  const loss = stops ? lossOfStepDown(runner, input) : undefined;
+  if (loss !== undefined) return refused('RUNNER_IN_USE', loss);
   const others = charter.stopped.filter((name) => name !== runner);
   const stopped = stops ? [...others, runner].sort() : others;
   const text = `an administrator ${stops ? 'stopped' : 'started'} ${runner}`;

@@ -37,6 +37,7 @@ import {
   unelectable,
   unplanned,
 } from './main-reason.ts';
+import { missingFences } from './safeguards.ts';
 import type { ViewSource } from './view-source.ts';
 
 type ReadinessInput = ViewSource & RuleInput;
@@ -95,6 +96,13 @@ function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readon
     ...dataBlockingFailover(input).map((text) => finding('no-failover', text, lackOfSync(input))),
     ...electorFindings(source, electors),
     ...linkFindings(input, electors),
+    ...missingFences(source).map((text) =>
+      finding(
+        'risky-failover',
+        text,
+        unplanned('shared storage has no watchdog', 'run "koi-setup watchdog"'),
+      ),
+    ),
   ];
 }
 

@@ -145,3 +145,17 @@ test('a cluster without any service gets a warning', (t) => {
   t.regex(`${emptinessWarnings(new RunningCluster({ s: {} }).view)}`, /protects nothing/);
   t.deepEqual(emptinessWarnings(new RunningCluster({ s: needing({}) }).view), []);
 });
+
+test('an elector that would notify nobody is a warning, which does not block', (t) => {
+  const running = new RunningCluster({ b: {} }, { master: 'a', masterSession: 'session-a' });
+  const condition = {
+    http: 'unset',
+    httpProblem: '',
+    diskProblem: '',
+    lacksReceiver: true,
+  } as const;
+  const heartbeat = { kind: 'heartbeat', leading: false, term: 0, round: 1, condition } as const;
+  running.driver.hear('b', heartbeat, running.now);
+  t.regex(`${running.view.warnings}`, /because b has no receiver: run `koi-setup notify`/);
+  t.deepEqual(running.view.blocked, []);
+});

@@ -130,6 +130,19 @@ export function emptinessWarnings(view: ClusterView): readonly string[] {
   return ['no host has a service, so koi protects nothing: add one with `koi-setup add-service`'];
 }
 
+/** Warns of the electors that would notify nobody if they led. */
+export function receiverWarnings({ options, peers }: ViewSource): readonly string[] {
+  const names = options.electors
+    .map(({ name }) => name)
+    .filter((name) => peers.conditionOf(name)?.lacksReceiver);
+  if (names.length === 0) return [];
+  const have = names.length === 1 ? 'has' : 'have';
+  const cause = `nobody is notified of a failure, because ${names.toSorted().join(', ')} ${have} no receiver`;
+  return [
+    `${cause}: run \`koi-setup notify\` to set one up, or \`koi-setup notify none\` if you need none`,
+  ];
+}
+
 /**
  * Warns of failed proxies on passive hosts. Such a host does not count for READY, but its clients depend on its
  * proxies.

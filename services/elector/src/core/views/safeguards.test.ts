@@ -31,20 +31,20 @@ function viewWith(check: string, r: Partial<Report>, s: Partial<Report>) {
 }
 
 function unfencedHosts(r: Partial<Report>, s: Partial<Report>, check = OUTLASTS_KILL_CHECK) {
-  const { warnings = [] } = viewWith(check, r, s);
+  const { blocked } = viewWith(check, r, s);
   return /killing disk cannot release its storage, .* watchdog on (.*?): .*koi-setup watchdog/.exec(
-    warnings.join(),
+    blocked.join(),
   )?.[1];
 }
 
-test('storage that outlasts a kill gets a warning with each possible master that nothing would reset', (t) => {
+test('with storage that outlasts a kill, the verdict names each possible master that nothing would reset', (t) => {
   t.is(unfencedHosts(UNFENCED, UNFENCED), 'r, s');
   t.is(unfencedHosts({ fenceHook: true }, UNFENCED), 's');
   t.is(unfencedHosts({ ...UNFENCED, watchdog: FAILED }, { ...UNFENCED, mode: 'passive' }), 'r');
   const idle = { ...UNFENCED, watchdog: { ...ARMED, state: 'idle' } } as const;
   t.is(unfencedHosts({ ...UNFENCED, watchdog: ARMED }, idle), undefined);
   t.is(unfencedHosts(UNFENCED, UNFENCED, 'disk-takes-writes'), undefined);
-  t.deepEqual(viewWith(OUTLASTS_KILL_CHECK, UNFENCED, UNFENCED).blocked, []);
+  t.is(viewWith(OUTLASTS_KILL_CHECK, UNFENCED, UNFENCED).impact, 'risky-failover');
 });
 
 test('DRBD gets one warning, even with a fence', (t) => {

@@ -54,16 +54,19 @@ export function resetWarnings(source: ViewSource): readonly string[] {
   });
 }
 
-/** Returns a warning for each service whose storage needs a fence that a possible master lacks, or is on DRBD. */
+/** Returns a sentence for each service whose storage needs a fence that a possible master lacks. */
+export function missingFences(source: ViewSource): readonly string[] {
+  const unfenced = heardRunners(source).filter(
+    ({ report }) => mayBeMaster(report) && lacksFence(report),
+  );
+  return [...hostsByService(unfenced, OUTLASTS_KILL_CHECK)].map(([service, hosts]) =>
+    describeMissingFence(service, hosts),
+  );
+}
+
+/** Returns a warning for each service whose data are on DRBD that koi does not manage. */
 export function storageWarnings(source: ViewSource): readonly string[] {
-  const runners = heardRunners(source);
-  const unfenced = runners.filter(({ report }) => mayBeMaster(report) && lacksFence(report));
-  return [
-    ...[...hostsByService(unfenced, OUTLASTS_KILL_CHECK)].map(([service, hosts]) =>
-      describeMissingFence(service, hosts),
-    ),
-    ...[...hostsByService(runners, DRBD_CHECK).keys()].map(describeDrbd),
-  ];
+  return [...hostsByService(heardRunners(source), DRBD_CHECK).keys()].map(describeDrbd);
 }
 
 function mayBeMaster({ mode, promoted, declined }: Report): boolean {

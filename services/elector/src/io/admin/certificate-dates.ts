@@ -40,7 +40,7 @@ export function createCertificateDates(
         .filter(([, end]) => end - now <= NOTICE)
         .sort(([, one], [, other]) => one - other)
         .map(([name, end]) => {
-          const fix = `renew it with koi-setup pki renew ${name}`;
+          const fix = 'renew it with koi-setup renew-certificates';
           const day = new Date(end).toISOString().slice(0, 10);
           if (end <= now) return `the certificate of ${name} expired on ${day}: ${fix}`;
           return `the certificate of ${name} expires in ${describeDays(end - now)}, on ${day}: ${fix}`;

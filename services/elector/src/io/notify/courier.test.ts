@@ -37,6 +37,20 @@ test.serial('a new notification waits for an earlier one, and ends its pause', a
   );
 });
 
+test.serial("a webhook's address is read from a file, and no error shows it", async (t) => {
+  const receiver = await openReceiver();
+  const folder = mkdtempSync(join(tmpdir(), 'koi-webhook-'));
+  t.teardown(receiver.close);
+  t.teardown(() => rmSync(folder, { recursive: true }));
+  const send = () => deliver(noticeOf(1), { kind: 'webhook', url: `file://${folder}/webhook` });
+  t.regex((await send()).failure ?? '', /cannot read the webhook's address: ENOENT/);
+  writeFileSync(join(folder, 'webhook'), 'chat.example/hunter2\n');
+  t.regex((await send()).failure ?? '', /^\S+ must contain an address that begins with [^2]+$/);
+  writeFileSync(join(folder, 'webhook'), `\ufeff${receiver.url}\r\n`);
+  t.falsy((await send()).failure);
+  t.is(receiver.notices.length, 1);
+});
+
 test.serial('a chat server gets one line without mentions, links or HTML', async (t) => {
   const receiver = await openReceiver();
   t.teardown(receiver.close);

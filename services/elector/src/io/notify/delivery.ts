@@ -3,10 +3,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Receiver } from '@koi/lib/config/config';
+import { fileOfReceiver } from '@koi/lib/config/config';
 import { asOrdinaryProcess } from '@koi/lib/daemon/scheduling';
 import type { Notice } from './notice.ts';
 
@@ -35,12 +38,31 @@ export interface Delivery {
  * as `KOI_*` variables. The program is killed after `RECEIVE_MAX`. The result's `failure` is undefined on success.
  */
 export async function deliver(notice: Notice, to: Receiver): Promise<Delivery> {
-  if (to.kind === 'webhook') return await post(notice, to.url);
+  if (to.kind === 'webhook') return await postTo(notice, to.url, fileOfReceiver(to));
   const fields = Object.entries(notice).map(([name, value]) => {
     return [`KOI_${name.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`, String(value)];
   });
   const { end, output } = await run([to.file], notice, Object.fromEntries(fields));
   return { failure: end === 0 ? undefined : `${to.file} ${describeEnd(end)}`, answer: output };
+}
+
+/** Posts a notification to a URL, or to the one in `file` if there is such a file. */
+async function postTo(notice: Notice, url: string, file: string | undefined): Promise<Delivery> {
+  if (file === undefined) return await post(notice, url);
+  let written: string;
+  try {
+    written = (await readFile(file, 'utf8')).trim();
+  } catch (error) {
+    return {
+      failure: `the user koi cannot read the webhook's address: ${messageOf(error)}`,
+      answer: '',
+    };
+  }
+  if (/^https?:$/.test(URL.parse(written)?.protocol ?? '')) return await post(notice, written);
+  return {
+    failure: `${file} must contain an address that begins with https:// or http://`,
+    answer: '',
+  };
 }
 
 /**

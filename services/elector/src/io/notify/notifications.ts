@@ -32,6 +32,8 @@ interface NotificationOptions extends Pick<EventNotifierOptions, 'publishDeliver
   readonly clock: Clock;
   readonly changes: Pick<ChangeSignal, 'watch'>;
   readonly feed: (input: Input) => void;
+  /** Returns a sentence for each certificate that has to be renewed soon. */
+  readonly expiries: () => readonly string[];
   readonly log: Pick<Log, 'warn'>;
 }
 
@@ -69,7 +71,7 @@ export function createNotifications(options: NotificationOptions) {
     const sample = () => {
       scheduleSample(after);
       const view = core.cluster(clock.now());
-      const verdict = judge.sample(view, every, after);
+      const verdict = judge.sample(view, every, after, options.expiries());
       for (const change of verdict.changes) feed({ kind: 'protection', ...change });
       leaderless.sample(view, verdict).catch(onFault);
     };
@@ -85,7 +87,7 @@ export function createNotifications(options: NotificationOptions) {
   }
 
   function configure(changed: Notify | undefined): void {
-    notify = changed;
+    notify = changed?.isOff ? undefined : changed;
     cancelSample();
     watching.abort();
     watching = new AbortController();

@@ -529,3 +529,13 @@ test('the timeline shows whether a standby catches up after planned work', (t) =
   t.deepEqual(saidAfter('stopped', 'not-heard', 'live'), []);
   t.deepEqual(saidAfter('promote', 'standby', 'not-heard', 'live'), [LOSS]);
 });
+
+test('people hear of a certificate that has to be renewed', (t) => {
+  const view = { ...emptyView, leader: 'a', master: 'a', successor: 'b', runners };
+  const judge = new ProtectionJudge('a');
+  const sample = (...expiries: string[]) => judge.sample(view, 30_000, 30_000, expiries).changes;
+  const aboutExpiry = ({ rule }: { rule: string }) => rule.startsWith('certificate');
+  t.deepEqual([...sample(), ...sample()].filter(aboutExpiry), []);
+  const changes = [...sample('that of b expires'), ...sample('that of b expires')];
+  t.like(changes.find(aboutExpiry), { rule: 'certificate-expires', text: 'that of b expires' });
+});

@@ -100,9 +100,15 @@ export class ProtectionJudge {
 
   /**
    * Counts one sample of the cluster, and returns what has lasted long enough to be reported. `elapsed`: the time for
-   * which this view counts. `after`: how long a state must last.
+   * which this view counts. `after`: how long a state must last. `expiries`: a sentence for each certificate that
+   * has to be renewed soon.
    */
-  sample(view: ClusterView, elapsed: Duration, after: Duration): ProtectionVerdict {
+  sample(
+    view: ClusterView,
+    elapsed: Duration,
+    after: Duration,
+    expiries: readonly string[] = [],
+  ): ProtectionVerdict {
     const { leader, electors, maintenance, decisions } = view;
     const speaks = leader === undefined && electors.find(({ heard }) => heard)?.name === this.#name;
     const loss = maintenance ? 'planned' : 'bad';
@@ -121,8 +127,12 @@ export class ProtectionJudge {
       if (!isNew) standings.push([TOPICS.outage, outageStateOf(group)]);
       standings.push([TOPICS.archive, archiveStateOf(group)], [TOPICS.files, asideStateOf(group)]);
       standings.push([TOPICS.leftovers, leftoverStateOf(group)]);
-      // All groups of a host share its watchdog.
-      if (group.name === undefined) standings.push([TOPICS.watchdog, watchdogStateOf(group)]);
+      // All groups of a host share its watchdog and its certificate.
+      if (group.name === undefined)
+        standings.push(
+          [TOPICS.watchdog, watchdogStateOf(group)],
+          [TOPICS.certificates, expiryStateOf(expiries)],
+        );
       const work = this.#work.getOrInsertComputed(group.name, () => new PlannedWork());
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
       return standings.map(([topic, { state, text }]) => {
@@ -162,6 +172,12 @@ export class ProtectionJudge {
   #tallyOf({ good }: Topic, group = ''): Tally {
     return this.#tallies.getOrInsertComputed(`${good} ${group}`, () => new Tally());
   }
+}
+
+function expiryStateOf(expiries: readonly string[]): TopicState {
+  return expiries.length > 0
+    ? { state: 'bad', text: expiries.join('; ') }
+    : { state: 'good', text: 'no connected host or user has a certificate that expires soon' };
 }
 
 /** Whether the master is heard, and has not brought up all its services yet. */
@@ -207,6 +223,8 @@ const STILL = {
   [CHANGE.nothingLeftBehind]: undefined,
   [CHANGE.watchdogFailed]: 'a watchdog is still not working',
   [CHANGE.watchdogWorks]: undefined,
+  [CHANGE.certificateExpires]: 'a certificate still has to be renewed',
+  [CHANGE.certificatesLast]: undefined,
   [CHANGE.up]: undefined,
   [CHANGE.archiveWorks]: undefined,
 };

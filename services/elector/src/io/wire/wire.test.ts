@@ -154,6 +154,7 @@ const requestBody: fc.Arbitrary<RequestBody> = fc.oneof(
       diskProblem: 'it is full',
       stopping: true,
       slowWrite: 800,
+      lacksReceiver: true,
       memoryProblem: 'it may be killed first',
       linkFaults: [{ elector: 'c', kind: 'stalled' }],
       deliveries: { sending: [7], sent: [6, 8] },

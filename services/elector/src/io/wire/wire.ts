@@ -127,6 +127,7 @@ const condition = w.message('condition', {
   memoryProblem: w.maybe(w.text),
   linkFaults,
   stopping: w.maybe(w.flag),
+  lacksReceiver: w.maybe(w.flag),
   slowWrite: w.maybe(w.duration),
   deliveries: w.maybe(
     w.message('deliveries', {

@@ -25,9 +25,9 @@ export interface RunnerOptions {
   readonly timeouts: Readonly<Record<CommonAction, Duration>>;
   /** The scripts whose time limit is set in the configuration. Absent: none. */
   readonly setTimeouts?: readonly Action[] | undefined;
-  /** When koi-runner forgets a failure automatically. With 0 attempts, it never does. */
+  /** When koi-runner forgets a failure automatically. With 0 attempts it never does, and without a limit always. */
   readonly recovery: {
-    readonly attempts: number;
+    readonly attempts?: number | undefined;
     readonly delay: Duration;
     readonly factor: number;
     readonly reset: Duration;

@@ -1,5 +1,5 @@
-// Remembers failures, and decides when this runner tries again: automatically after a growing delay, a limited number
-// of times in a row, or when an administrator says so. The leader and administrators see the list of failures.
+// Remembers failures, and decides when this runner tries again: automatically after a delay, or when an administrator
+// says so. The leader and administrators see the list of failures.
 import {
   type Duration,
   describeDuration,
@@ -16,6 +16,9 @@ export const FAILURES_REMEMBERED = 10;
 
 /** Each report has all failures, so only the last ones keep their output. */
 const OUTPUTS_REMEMBERED = 3;
+
+/** Without a limit on the attempts, those after the first 120 come once a minute, and no growing delay exceeds that. */
+const UNLIMITED = { quickAttempts: 120, delay: 60_000 };
 
 export type ServiceFailure = Omit<FailureReport, 'at'>;
 
@@ -70,8 +73,12 @@ export class Recovery {
   /** Decides when a failure is forgotten, if a previous process has not done so (M6). */
   resume(now: Instant): void {
     const { attempts, delay, factor } = this.#options.recovery;
-    if (this.#kept.forgetAt !== NEVER || this.#kept.count >= attempts) return;
-    this.#kept.forgetAt = now + delay * factor ** this.#kept.count;
+    const { forgetAt, count } = this.#kept;
+    if (forgetAt !== NEVER || (attempts !== undefined && count >= attempts)) return;
+    const grown = delay * factor ** count;
+    const longest = Math.max(delay, UNLIMITED.delay);
+    const unlimited = count < UNLIMITED.quickAttempts ? Math.min(grown, longest) : longest;
+    this.#kept.forgetAt = now + (attempts === undefined ? unlimited : grown);
   }
 
   /** Adds an event to the list that administrators see, without failing this runner. */

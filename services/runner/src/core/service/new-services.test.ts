@@ -79,7 +79,7 @@ test('a standby whose new service has failed takes over without it', (t) => {
 test('a new service is tried again without limit, and the same failure is listed once', (t) => {
   const trial = longMaster();
   addFailing(trial, 'start');
-  for (let round = 0; round <= OPTIONS.recovery.attempts; round += 1) {
+  for (let round = 0; round <= (OPTIONS.recovery.attempts ?? 0); round += 1) {
     trial.pass(OPTIONS.recovery.delay - 1);
     t.is(trial.stateOf('web'), 'failed');
     trial.pass(1);

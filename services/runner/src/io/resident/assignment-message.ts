@@ -53,6 +53,7 @@ export async function assignmentOf(
     host: text('KOI_NODE'),
     service: text('KOI_SERVICE'),
     group: text('KOI_GROUP'),
+    clientAddresses: words('KOI_CLIENT_ADDRESSES'),
     settings: settingMessages(settings, variables),
     password,
     state: runnerState.fromWord(text('KOI_STATE'), 'KOI_STATE'),

@@ -6,11 +6,13 @@ import { dirname, join } from 'node:path';
 import type { Config, ElectorEntry } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';
 import { canStart, SCRIPT_PATH } from '@koi/lib/config/script-check';
+import { clientAddressesOf } from '@koi/lib/services/client-addresses';
 import { isUnchanged } from '@koi/lib/services/script-fingerprint';
 import { serverPortsOf } from '@koi/lib/services/server-ports';
 import type { ServicePlace } from '@koi/lib/services/service-description';
 import { type FolderEntry, scriptFile, scriptFingerprintIn } from '@koi/lib/services/service-place';
 import { agentNameOf } from '@koi/lib/settings/agent-folders';
+import { isDatabase } from '@koi/lib/settings/databases';
 import { FALLBACK } from '@koi/lib/settings/local-agent';
 import type { ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Action } from '../../core/facts/service-definition.ts';
@@ -47,6 +49,7 @@ export interface ScriptPlaces {
 
 export class ScriptPlans {
   readonly #workingDirectory: string;
+  readonly #node: string;
   readonly #isGroup: boolean;
   readonly #own: ScriptPlaces;
   /** The part of the environment that all scripts share. */
@@ -54,6 +57,7 @@ export class ScriptPlans {
   readonly #certificates: Readonly<Record<string, string>>;
   readonly #places = new Map<string, FolderEntry>();
   #serverPorts: { readonly KOI_SERVER_PORTS?: string } = {};
+  #clientAddresses: { readonly KOI_CLIENT_ADDRESSES?: string } = {};
 
   constructor(options: ScriptPlanOptions, own: ScriptPlaces) {
     const { cluster, node, group, workingDirectory, electors = [], tls } = options;
@@ -62,6 +66,7 @@ export class ScriptPlans {
         ? { KOI_TLS_CA: tls.ca, KOI_TLS_CERTIFICATE: tls.certificate, KOI_TLS_KEY: tls.key }
         : {};
     this.#workingDirectory = workingDirectory;
+    this.#node = node;
     this.#isGroup = group !== undefined;
     this.#own = own;
     this.#environment = {
@@ -88,6 +93,8 @@ export class ScriptPlans {
     for (const entry of entries) this.#places.set(entry.name, entry);
     const ports = serverPortsOf(entries).join(' ');
     this.#serverPorts = ports === '' ? {} : { KOI_SERVER_PORTS: ports };
+    const addresses = clientAddressesOf(entries, this.#node).join(' ');
+    this.#clientAddresses = addresses === '' ? {} : { KOI_CLIENT_ADDRESSES: addresses };
     return { added, absent };
   }
 
@@ -129,6 +136,7 @@ export class ScriptPlans {
         KOI_TELL: this.#own.reportFiles.directoryOf(service),
         ...scriptVariablesOf(environment, service),
         ...(agentName === 'virtual-ip' && this.#serverPorts),
+        ...(isDatabase(agentName) && this.#clientAddresses),
         ...(agentName === 'files' && this.#certificates),
         ...(isRemoved && { KOI_IS_REMOVED: '1' }),
         ...(tree?.kind === 'cgroup' && { KOI_CGROUP: tree.directory }),
