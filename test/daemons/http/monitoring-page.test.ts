@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { parseConfig } from '@koi/lib/config/config-file';
+import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test, { type ExecutionContext } from 'ava';
+import { emptyView } from '../../../services/elector/src/io/admin/admin-stage.fixture.ts';
 import { noticeForPeople } from '../../../services/elector/src/io/notify/notice.ts';
 
 const page = ['operation', 'reference']
@@ -52,7 +54,7 @@ test('a notification has the fields on the page', (t) => {
       subject: 'c',
       rule: 'not-heard',
       silence: 600,
-      text: '',
+      text: 'c has not responded for 600 ms',
     },
     {
       ...change,
@@ -76,7 +78,14 @@ test('a notification has the fields on the page', (t) => {
     },
   ] as const;
   const [shown = ''] = blocksWith('gapSeconds');
-  t.deepEqual(JSON.parse(shown), noticeForPeople(events[3], events, 'shop'));
+  const runners = [
+    { name: 'b', state: 'master', reportAge: 0, stopped: false, rejected: '', report: reportOf(1) },
+  ] as const;
+  const view = { ...emptyView, leader: 'a', master: 'b', runners, decisions: events };
+  t.deepEqual(
+    JSON.parse(shown),
+    noticeForPeople(events[3], events, 'shop', () => view),
+  );
 });
 
 /** Lets a program check a block as a file. */

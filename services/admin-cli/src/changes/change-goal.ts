@@ -73,6 +73,7 @@ export function promoteChange(
     goal(now) {
       if (now.master === runner) return settledMaster(now);
       if (now.target === runner) return undefined;
+      if (now.target !== '') throw refused(`another command has requested ${now.target} as master`);
       const why =
         runnerOf(now, runner)?.rejected ||
         now.givenUp ||
@@ -248,7 +249,7 @@ export function confirmDownChange(runner: string): ClusterChange {
 /**
  * Returns a sentence that names the master, or undefined if there is none or not all of its services are promoted yet.
  */
-function settledMaster(now: Cluster): string | undefined {
+export function settledMaster(now: Cluster): string | undefined {
   const master = runnerOf(now, now.master);
   const settled =
     master?.state === RunnerState.MASTER &&

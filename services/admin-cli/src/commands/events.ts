@@ -6,6 +6,7 @@ import type {
   WatchEventsResponse,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import {
+  DataLoss,
   type Event,
   EventKind,
   EventSchema,
@@ -53,12 +54,16 @@ function printRecorded(session: CommandRun, recorded: Recorded, grouped: boolean
   if (session.options.output !== 'json') {
     printPage(session, grouped ? failoversPage(failovers) : eventsPage(recorded, isWide(session)));
   } else if (grouped) {
-    for (const one of failovers.filter(isOver)) print(session, FailoverSchema, one, [], 0);
+    for (const one of failovers.filter(isClosed)) print(session, FailoverSchema, one, [], 0);
   } else for (const event of events) print(session, EventSchema, event, [], 0);
 }
 
 function isOver({ gap }: Failover): boolean {
   return gap !== undefined;
+}
+
+function isClosed(failover: Failover): boolean {
+  return isOver(failover) || failover.superseded;
 }
 
 /** Prints new events, each once and in order. `last`: the number of the last printed event. */
@@ -130,16 +135,36 @@ function eventCells(event: Event, wide: boolean): Row['cells'] {
 
 /** The summary of a failover or a switchover. */
 function failoverBlocks(failover: Failover): Page {
-  const { from, to, epoch, planned, resumed, gap, margin, group } = failover;
+  const { from, to, epoch, planned, resumed, gap, margin, group, data, superseded, serving } =
+    failover;
   const kind = planned ? 'switchover' : from === '' ? 'promotion' : 'failover';
   const origin = from === '' ? '' : ` from ${from}`;
   const destination = to === '' ? '' : ` to ${to} (epoch ${epoch})`;
+  const open = to === '' ? 'nobody is master' : 'still in progress';
   const lasted =
     gap === undefined
-      ? span(to === '' ? 'nobody is master' : 'still in progress', 'warning')
+      ? span(superseded ? 'overtaken by the next change' : open, 'warning')
       : span(`no master for ${formatLowerBound(gap)}`, planned ? 'plain' : 'warning');
   const rows = phases(failover);
   if (margin !== '') rows.push({ cells: ['margin', '', '', margin] });
+  for (const { service, loss, text } of data)
+    rows.push({
+      cells: [
+        'data',
+        '',
+        '',
+        span(`${service}: ${text}`, loss === DataLoss.NONE ? 'plain' : 'warning'),
+      ],
+    });
+  if (serving !== undefined)
+    rows.push({
+      cells: [
+        'now',
+        '',
+        '',
+        serving ? 'the services are serving' : span('the services are NOT serving', 'bad'),
+      ],
+    });
   const what = resumed
     ? `interruption of ${to}, whose primary was only suspended (epoch ${epoch})`
     : `${kind}${origin}${destination}`;
@@ -150,14 +175,17 @@ function failoverBlocks(failover: Failover): Page {
 /** The phases of a failover, each with its time of day and the duration since the previous phase. */
 function phases(failover: Failover): Row[] {
   const { from, to, planned, detectedTime, demotedTime, decidedTime, promotedTime } = failover;
-  const trouble = from === '' ? 'nobody is master' : `${from} failed or stopped responding`;
+  const { cause, leftOut } = failover;
+  const trouble =
+    from === '' ? 'nobody is master' : cause || `${from} failed or stopped responding`;
+  const except = leftOut.length === 0 ? '' : ` except ${leftOut.join(', ')}`;
   const all: readonly (readonly [string, Timestamp | undefined, string])[] = [
     planned
       ? ['asked', detectedTime, 'requested by an administrator']
       : ['detected', detectedTime, trouble],
     ['demoted', from === '' ? undefined : demotedTime, `all services on ${from} are demoted`],
     ['decided', decidedTime, `${to} is chosen`],
-    ['promoted', promotedTime, `all services on ${to} are promoted`],
+    ['promoted', promotedTime, `all services on ${to}${except} are promoted`],
   ];
   let before: Timestamp | undefined;
   return all.flatMap(([name, time, text]) => {

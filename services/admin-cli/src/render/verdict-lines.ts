@@ -29,6 +29,7 @@ export function verdictLines(
       const [first, ...others] = obstacles.map(asClause);
       return [
         line(span('DOWN', 'bad'), `: ${reason}`),
+        ...(verdict.remedy ? [indented(`remedy: ${verdict.remedy}`)] : []),
         line(TITLE, first === undefined ? `possible${time}` : `blocked: ${first}`),
         ...others.map((text) => indented(`also: ${text}`)),
       ];

@@ -220,7 +220,7 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
 
   /**
    * Problems that an administrator should solve before they cause a fault, one sentence each: certificates that expire within
-   * 30 days, hosts whose services differ, clocks that are off.
+   * 90 days, hosts whose services differ, clocks that are off.
    *
    * @generated from field: repeated string warnings = 15;
    */

@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/event.proto.
  */
 export const file_koi_cluster_v1_event: GenFile = /*@__PURE__*/
-  fileDesc("Chprb2kvY2x1c3Rlci92MS9ldmVudC5wcm90bxIOa29pLmNsdXN0ZXIudjEiOQoJUmVqZWN0aW9uEg4KBnJ1bm5lchgBIAEoCRIMCgRydWxlGAIgASgJEg4KBnJlYXNvbhgDIAEoCSJkCglMb3N0TGVhc2USDQoFZXBvY2gYASABKAQSKQoGbWFyZ2luGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEgwKBGxhdGUYAyABKAgSDwoHc3VtbWFyeRgEIAEoCSKhAwoFRXZlbnQSDgoGbnVtYmVyGAEgASgEEi4KCmV2ZW50X3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRlcm0YAyABKAQSDQoFZXBvY2gYBCABKAQSDwoHc3ViamVjdBgFIAEoCRIMCgRydWxlGAYgASgJEgwKBHRleHQYByABKAkSJwoEa2luZBgIIAEoDjIZLmtvaS5jbHVzdGVyLnYxLkV2ZW50S2luZBIrCghyZWplY3RlZBgJIAMoCzIZLmtvaS5jbHVzdGVyLnYxLlJlamVjdGlvbhINCgVncm91cBgKIAEoCRItCgpsb3N0X2xlYXNlGAsgASgLMhkua29pLmNsdXN0ZXIudjEuTG9zdExlYXNlEhQKB3NlcnZpY2UYDCABKAlIAIgBARIaCg1jaG9pY2VfcmVhc29uGA0gASgJSAGIAQESKgoHc2lsZW5jZRgOIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbkIKCghfc2VydmljZUIQCg5fY2hvaWNlX3JlYXNvbiK5AwoIRmFpbG92ZXISDQoFZXBvY2gYASABKAQSEgoKZnJvbV9lcG9jaBgCIAEoBBIMCgRmcm9tGAMgASgJEgoKAnRvGAQgASgJEg8KB3BsYW5uZWQYBSABKAgSMQoNZGV0ZWN0ZWRfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMAoMZGVtb3RlZF90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIwCgxkZWNpZGVkX3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjEKDXByb21vdGVkX3RpbWUYCSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiYKA2dhcBgKIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZtYXJnaW4YCyABKAkSDgoGZXZlbnRzGAwgAygEEg0KBWdyb3VwGA0gASgJEi0KCmxvc3RfbGVhc2UYDiABKAsyGS5rb2kuY2x1c3Rlci52MS5Mb3N0TGVhc2USDwoHcmVzdW1lZBgPIAEoCCK5AQoHRmFpbHVyZRIwCgxmYWlsdXJlX3RpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJ1bm5lchgCIAEoCRIPCgdzZXJ2aWNlGAMgASgJEg4KBmFjdGlvbhgEIAEoCRIMCgR0ZXh0GAUgASgJEi0KCmxvc3RfbGVhc2UYBiABKAsyGS5rb2kuY2x1c3Rlci52MS5Mb3N0TGVhc2USDgoGb3V0cHV0GAcgASgJKlcKCUV2ZW50S2luZBIaChZFVkVOVF9LSU5EX1VOU1BFQ0lGSUVEEAASFwoTRVZFTlRfS0lORF9ERUNJU0lPThABEhUKEUVWRU5UX0tJTkRfQ0hBTkdFEAJiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("Chprb2kvY2x1c3Rlci92MS9ldmVudC5wcm90bxIOa29pLmNsdXN0ZXIudjEiOQoJUmVqZWN0aW9uEg4KBnJ1bm5lchgBIAEoCRIMCgRydWxlGAIgASgJEg4KBnJlYXNvbhgDIAEoCSJkCglMb3N0TGVhc2USDQoFZXBvY2gYASABKAQSKQoGbWFyZ2luGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEgwKBGxhdGUYAyABKAgSDwoHc3VtbWFyeRgEIAEoCSKhAwoFRXZlbnQSDgoGbnVtYmVyGAEgASgEEi4KCmV2ZW50X3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHRlcm0YAyABKAQSDQoFZXBvY2gYBCABKAQSDwoHc3ViamVjdBgFIAEoCRIMCgRydWxlGAYgASgJEgwKBHRleHQYByABKAkSJwoEa2luZBgIIAEoDjIZLmtvaS5jbHVzdGVyLnYxLkV2ZW50S2luZBIrCghyZWplY3RlZBgJIAMoCzIZLmtvaS5jbHVzdGVyLnYxLlJlamVjdGlvbhINCgVncm91cBgKIAEoCRItCgpsb3N0X2xlYXNlGAsgASgLMhkua29pLmNsdXN0ZXIudjEuTG9zdExlYXNlEhQKB3NlcnZpY2UYDCABKAlIAIgBARIaCg1jaG9pY2VfcmVhc29uGA0gASgJSAGIAQESKgoHc2lsZW5jZRgOIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbkIKCghfc2VydmljZUIQCg5fY2hvaWNlX3JlYXNvbiJyCgpEYXRhUmVwb3J0Eg8KB3NlcnZpY2UYASABKAkSJgoEbG9zcxgCIAEoDjIYLmtvaS5jbHVzdGVyLnYxLkRhdGFMb3NzEg4KBnJlYXNvbhgDIAEoCRINCgVjaGVjaxgEIAEoCRIMCgR0ZXh0GAUgASgJIroECghGYWlsb3ZlchINCgVlcG9jaBgBIAEoBBISCgpmcm9tX2Vwb2NoGAIgASgEEgwKBGZyb20YAyABKAkSCgoCdG8YBCABKAkSDwoHcGxhbm5lZBgFIAEoCBIxCg1kZXRlY3RlZF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIwCgxkZW1vdGVkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjAKDGRlY2lkZWRfdGltZRgIIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMQoNcHJvbW90ZWRfdGltZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJgoDZ2FwGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg4KBm1hcmdpbhgLIAEoCRIOCgZldmVudHMYDCADKAQSDQoFZ3JvdXAYDSABKAkSLQoKbG9zdF9sZWFzZRgOIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkxvc3RMZWFzZRIPCgdyZXN1bWVkGA8gASgIEg0KBWNhdXNlGBAgASgJEigKBGRhdGEYESADKAsyGi5rb2kuY2x1c3Rlci52MS5EYXRhUmVwb3J0EhAKCGxlZnRfb3V0GBIgAygJEhIKCnN1cGVyc2VkZWQYEyABKAgSFAoHc2VydmluZxgUIAEoCEgAiAEBQgoKCF9zZXJ2aW5nIrkBCgdGYWlsdXJlEjAKDGZhaWx1cmVfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGcnVubmVyGAIgASgJEg8KB3NlcnZpY2UYAyABKAkSDgoGYWN0aW9uGAQgASgJEgwKBHRleHQYBSABKAkSLQoKbG9zdF9sZWFzZRgGIAEoCzIZLmtvaS5jbHVzdGVyLnYxLkxvc3RMZWFzZRIOCgZvdXRwdXQYByABKAkqVwoJRXZlbnRLaW5kEhoKFkVWRU5UX0tJTkRfVU5TUEVDSUZJRUQQABIXChNFVkVOVF9LSU5EX0RFQ0lTSU9OEAESFQoRRVZFTlRfS0lORF9DSEFOR0UQAippCghEYXRhTG9zcxIZChVEQVRBX0xPU1NfVU5TUEVDSUZJRUQQABISCg5EQVRBX0xPU1NfTk9ORRABEhYKEkRBVEFfTE9TU19QT1NTSUJMRRACEhYKEkRBVEFfTE9TU19BQ0NFUFRFRBADYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * A runner that could not be elected, and the reason.
@@ -210,8 +210,59 @@ export const EventSchema: GenMessage<Event> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_event, 2);
 
 /**
- * A change of master from one epoch to the next, computed from its events. Times are those of the leaders' wall clocks. If the
- * leader changed meanwhile, durations are only as exact as these clocks agree.
+ * What a change of master has meant for the data of one service.
+ *
+ * @generated from message koi.cluster.v1.DataReport
+ */
+export type DataReport = Message<"koi.cluster.v1.DataReport"> & {
+  /**
+   * The service's name.
+   *
+   * @generated from field: string service = 1;
+   */
+  service: string;
+
+  /**
+   * Whether anything was lost. Treat a value that you do not know as DATA_LOSS_POSSIBLE.
+   *
+   * @generated from field: koi.cluster.v1.DataLoss loss = 2;
+   */
+  loss: DataLoss;
+
+  /**
+   * How koi knows that, lower-case with hyphens. For no loss: "in-sync", "handed-over" or "same-server". For a possible one:
+   * "asynchronous", "copied-files", "failed-check" or "not-replicated". For an accepted one: "accept-loss" or "may-lose".
+   *
+   * @generated from field: string reason = 3;
+   */
+  reason: string;
+
+  /**
+   * The check that had not passed on the last master. Only if the reason is "failed-check".
+   *
+   * @generated from field: string check = 4;
+   */
+  check: string;
+
+  /**
+   * The same for people, with how to look for what may be missing. The charter does not store it.
+   *
+   * @generated from field: string text = 5;
+   */
+  text: string;
+};
+
+/**
+ * Describes the message koi.cluster.v1.DataReport.
+ * Use `create(DataReportSchema)` to create a new message.
+ */
+export const DataReportSchema: GenMessage<DataReport> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_event, 3);
+
+/**
+ * The report of a change of master from one epoch to the next. The last 100 are stored, however many other events there have
+ * been. Times are those of the leaders' wall clocks. If the leader changed meanwhile, durations are only as exact as these
+ * clocks agree.
  *
  * @generated from message koi.cluster.v1.Failover
  */
@@ -325,6 +376,41 @@ export type Failover = Message<"koi.cluster.v1.Failover"> & {
    * @generated from field: bool resumed = 15;
    */
   resumed: boolean;
+
+  /**
+   * What began the change, as a sentence: the failure, or the administrator's order.
+   *
+   * @generated from field: string cause = 16;
+   */
+  cause: string;
+
+  /**
+   * One entry for each service with data. Empty until the new master is elected, or if a leader of 0.3.0 has elected it.
+   *
+   * @generated from field: repeated koi.cluster.v1.DataReport data = 17;
+   */
+  data: DataReport[];
+
+  /**
+   * The services that had failed on the new master when all others were promoted.
+   *
+   * @generated from field: repeated string left_out = 18;
+   */
+  leftOut: string[];
+
+  /**
+   * Whether another change has begun before the new master was known to be promoted.
+   *
+   * @generated from field: bool superseded = 19;
+   */
+  superseded: boolean;
+
+  /**
+   * Whether the services are serving now. Only in the newest report of each group.
+   *
+   * @generated from field: optional bool serving = 20;
+   */
+  serving?: boolean | undefined;
 };
 
 /**
@@ -332,7 +418,7 @@ export type Failover = Message<"koi.cluster.v1.Failover"> & {
  * Use `create(FailoverSchema)` to create a new message.
  */
 export const FailoverSchema: GenMessage<Failover> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_event, 3);
+  messageDesc(file_koi_cluster_v1_event, 4);
 
 /**
  * A failure of a service on a runner, or a lease that a runner lost while anything was promoted. The runner itself reports it.
@@ -396,7 +482,7 @@ export type Failure = Message<"koi.cluster.v1.Failure"> & {
  * Use `create(FailureSchema)` to create a new message.
  */
 export const FailureSchema: GenMessage<Failure> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_event, 4);
+  messageDesc(file_koi_cluster_v1_event, 5);
 
 /**
  * The kind of an event.
@@ -438,4 +524,52 @@ export type EventKind = (typeof EventKind)[keyof typeof EventKind] | UnknownEnum
  */
 export const EventKindSchema: GenEnum<EventKind> = /*@__PURE__*/
   enumDesc(file_koi_cluster_v1_event, 0);
+
+/**
+ * Whether a change of master has lost anything that a client was told had been written.
+ *
+ * @generated from enum koi.cluster.v1.DataLoss
+ */
+export const DataLoss = {
+  /**
+   * Not specified.
+   *
+   * @generated from enum value: DATA_LOSS_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * Nothing.
+   *
+   * @generated from enum value: DATA_LOSS_NONE = 1;
+   */
+  NONE: 1,
+
+  /**
+   * koi cannot rule that out.
+   *
+   * @generated from enum value: DATA_LOSS_POSSIBLE = 2;
+   */
+  POSSIBLE: 2,
+
+  /**
+   * koi cannot rule that out, and an administrator has accepted it.
+   *
+   * @generated from enum value: DATA_LOSS_ACCEPTED = 3;
+   */
+  ACCEPTED: 3,
+} as const;
+
+/**
+ * Whether a change of master has lost anything that a client was told had been written.
+ *
+ * @generated from enum koi.cluster.v1.DataLoss
+ */
+export type DataLoss = (typeof DataLoss)[keyof typeof DataLoss] | UnknownEnum;
+
+/**
+ * Describes the enum koi.cluster.v1.DataLoss.
+ */
+export const DataLossSchema: GenEnum<DataLoss> = /*@__PURE__*/
+  enumDesc(file_koi_cluster_v1_event, 1);
 

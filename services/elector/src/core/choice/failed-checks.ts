@@ -101,7 +101,10 @@ export function describeFailedChecks(
 ): string | undefined {
   if (first === undefined) return undefined;
   const { service, name, text, untried } = first;
-  const more = others.length === 0 ? '' : ` (also failed: ${namesOf(others)})`;
+  const names = others.map((one) =>
+    one.service === service ? one.name : `${one.name} of ${one.service}`,
+  );
+  const more = names.length === 0 ? '' : ` (also failed: ${names.join(', ')})`;
   return `${service} on ${host} ${untried ? 'is waiting for' : 'fails'} the check ${name}${text && `: ${text}`}${more}`;
 }
 

@@ -5,6 +5,7 @@ import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
 import { describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { Boot, LostLease } from '@koi/lib/protocol/report';
+import type { FailoverView } from './failover.ts';
 import type { EventRule, RejectionRule, UnknownRule } from './rule-names.ts';
 
 /** Orders charters: term first, then index. */
@@ -153,6 +154,8 @@ export interface Charter extends Role {
   readonly notified: number | undefined;
   /** The timeline, oldest first: at most `DECISIONS_MAX` decisions and `CHANGES_MAX` changes. */
   readonly decisions: readonly Decision[];
+  /** The last `REPORTS_MAX` changes of master in all groups, oldest first. Absent: there has been none. */
+  readonly reports?: readonly FailoverView[] | undefined;
 }
 
 export const DECISIONS_MAX = 200;

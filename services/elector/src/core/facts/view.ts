@@ -6,7 +6,6 @@ import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
 import type {
   FailureReport,
   LeaseLow,
-  LostLease,
   Report,
   RunnerState,
   ScriptTimes,
@@ -76,7 +75,7 @@ export interface Waiting {
 /** The fields that are shown exactly as the charter has them. */
 type CharterView = Pick<
   Charter,
-  'revision' | 'master' | 'epoch' | 'maintenance' | 'manual' | 'target' | 'decisions'
+  'revision' | 'master' | 'epoch' | 'maintenance' | 'manual' | 'target' | 'decisions' | 'reports'
 >;
 
 /** A service that replicates its data, and the hosts that together have every confirmed commit. */
@@ -109,7 +108,7 @@ export interface Verdict {
   readonly reason: string;
   /** What is down, one sentence each. */
   readonly outages: readonly string[];
-  /** These are only for `blocked`: see `Verdict` in cluster.proto. */
+  /** These are only for `blocked`, and the remedy also for `down`: see `Verdict` in cluster.proto. */
   readonly impact?: Impact;
   readonly meaning?: string;
   readonly reasons?: readonly string[];
@@ -152,46 +151,6 @@ export interface ClusterView extends CharterView {
 
 /** One group of services, shown like a cluster that has only this group. */
 export type GroupView = { readonly name: string } & Omit<ClusterView, 'groups'>;
-
-/**
- * A change of master from one epoch to the next, reconstructed from the timeline. All times come from the leaders'
- * wall clocks.
- */
-export interface FailoverView {
-  /** The epoch that the change led to. 0 if there is none yet. */
-  readonly epoch: number;
-  /** The epoch that the change ended. 0 if there was none. */
-  readonly fromEpoch: number;
-  readonly from: string | undefined;
-  readonly to: string | undefined;
-  /** Whether an administrator wanted the change. Otherwise something failed. */
-  readonly planned: boolean;
-  /** S2: the old master had only suspended its primary, and continues. */
-  readonly resumed?: true;
-  readonly detectedAt: WallTime;
-  /** When the old master was known to be down. Undefined if that is not known. */
-  readonly demotedAt: WallTime | undefined;
-  /** When the new master was chosen. Undefined if it has not been chosen yet. */
-  readonly decidedAt: WallTime | undefined;
-  /** When all services of the new master were promoted. Undefined if they are not yet. */
-  readonly promotedAt: WallTime | undefined;
-  /**
-   * The time without a master: from the last sign of life, the detection or the demotion, whichever came first, to
-   * the promotion. The preparation of a switchover does not count.
-   */
-  readonly gap: Duration | undefined;
-  /**
-   * After a lost lease: when the old master was down, and by what margin that was in time, as it measured itself.
-   * Empty if it lost no lease, or has not reported yet.
-   */
-  readonly margin: string;
-  /** The same for programs. */
-  readonly lostLease?: LostLease;
-  /** The numbers of the events from which this was reconstructed, in rising order. */
-  readonly events: readonly number[];
-  /** The group of services whose master changed. Absent for services in no group. */
-  readonly group?: string;
-}
 
 /**
  * A runner as the rules see it, with the rule that rejects it or decides its rank. The rule is empty if there is

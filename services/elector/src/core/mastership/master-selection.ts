@@ -4,6 +4,7 @@ import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import { describeChoice, withAuthor } from '../choice/choice-text.ts';
 import type { DataQuestion } from '../choice/data-question.ts';
+import { dataReports, unchangedData } from '../choice/data-reports.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import {
   awaitedTarget,
@@ -35,7 +36,11 @@ import { type Charter, newestEpoch, promotionEpoch } from '../facts/charter.ts';
 import type { EndingRule } from '../facts/rule-names.ts';
 import type { Waiting } from '../facts/view.ts';
 import type { ChangeWatch } from '../timeline/change-watch.ts';
-import type { EventNote, MastershipDependencies } from '../timeline/timeline-writer.ts';
+import type {
+  DecisionNote,
+  EventNote,
+  MastershipDependencies,
+} from '../timeline/timeline-writer.ts';
 import { type Assignments, mayHold } from './assignments.ts';
 
 /** The other parts of a `Mastership` that the selection uses. */
@@ -191,7 +196,7 @@ export class MasterSelection {
     const inSync = setsAfterStay(holder, draft, this.#seal.number);
     this.#commit(
       { masterSession: holder.session, epoch, promotedIn: undefined, inSync },
-      { subject: holder.name, rule: 'stayed', text, choiceReason },
+      { subject: holder.name, rule: 'stayed', text, choiceReason, data: unchangedData(draft) },
       now,
     );
     return true;
@@ -312,6 +317,7 @@ export class MasterSelection {
         text,
         rejected: choice.rejections,
         choiceReason: choice.reason,
+        data: isResumed ? unchangedData(draft) : dataReports(chosen.name, withAllSets(input)),
       },
       now,
     );
@@ -320,7 +326,7 @@ export class MasterSelection {
   /** Commits a change of master with its reason. Until it is committed nothing else is decided. */
   #commit(
     change: Partial<Charter>,
-    note: EventNote,
+    note: DecisionNote,
     now: Instant,
     onCommit = (_charter: Charter) => this.#dependencies.outputs.log('info', note.text),
   ): void {

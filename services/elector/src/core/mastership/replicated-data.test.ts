@@ -584,3 +584,23 @@ test('D7: if the charter has no set, an accepted loss makes one, but only for a 
   t.deepEqual(membersAfterLoss('s'), ['s']);
   t.is(membersAfterLoss('t'), undefined);
 });
+
+test('the election after a death stores that nothing confirmed was lost', (t) => {
+  const choice = {
+    number: 1,
+    kind: 'decision',
+    at: 0,
+    term: 1,
+    epoch: 1,
+    subject: 'r',
+    rule: 'only-one',
+    text: '',
+    rejected: [],
+  } as const;
+  const driver = led({ runners: NAMES, inSync: [SET], decisions: [choice] });
+  attachAll(driver, NAMES);
+  afterDeath(driver, { s: '4.8', t: '4.9' });
+  t.like(driver.disk.charter?.reports, [
+    { from: 'r', to: 't', planned: false, data: [{ service: 'database', reason: 'in-sync' }] },
+  ]);
+});

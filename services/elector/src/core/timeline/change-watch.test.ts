@@ -60,7 +60,7 @@ const SEEN: readonly {
   {
     title: 'a runner that is silent',
     s: undefined,
-    tells: ['not-heard: s has not responded for 1.4 s'],
+    tells: ['not-heard: s has not responded for 1.6 s'],
   },
   {
     title: 'a failure is recorded once, not again as a state',
@@ -293,4 +293,13 @@ test('the failure of a service on probation is not recorded as that of its host'
     );
   t.is(failureWith(true), undefined);
   t.not(failureWith(false), undefined);
+});
+
+test('a standby that is silent for less than a lease is not recorded', (t) => {
+  const driver = led();
+  attachAll(driver);
+  reporting(driver, FROM, SOON, { r: HOLDING, s: {} });
+  reporting(driver, SOON + 50, SOON + 1_500, { r: HOLDING });
+  settle(driver, SOON + 1_500, { r: HOLDING, s: {} });
+  t.deepEqual(changes(driver).slice(2), []);
 });

@@ -55,6 +55,8 @@ interface RecordedElector {
   problem: string;
   /** When its problem changed to one that is not recorded yet. */
   since: Instant;
+  /** Since when this leader has not heard it. */
+  silentSince: Instant;
 }
 
 interface OpenWait {
@@ -137,13 +139,21 @@ export class ChangeWatch {
     this.#dependencies.timeline.note({ subject: name, rule, text, ...silence }, now);
   }
 
+  /** A host that is silent for a shorter time has only been busy, and would fill the timeline. */
+  get #silenceMin(): Duration {
+    return this.#dependencies.options.times.masterLease;
+  }
+
   /** The runner's state. Undefined while it is changing or not known yet. */
   #stageOf(entry: RosterEntry | undefined, now: Instant): ChangeRule | undefined {
     const { roster, startedAt } = this.#dependencies;
     if (!roster.heard(entry, now)) {
       // After a leader's start, runners get some time to report before they are recorded as silent.
-      const known = entry?.report !== undefined || now >= startedAt + roster.heardFor;
-      return known ? CHANGE.notHeard : undefined;
+      if (entry?.report === undefined)
+        return now >= startedAt + roster.heardFor ? CHANGE.notHeard : undefined;
+      // The master's silence may begin a failover. That of another host is news only if it lasts.
+      const isNews = entry.name === this.#charter.master || now - entry.heardAt >= this.#silenceMin;
+      return isNews ? CHANGE.notHeard : undefined;
     }
     const { state, services } = entry.report;
     // The runner has no answer from a leader yet. That lasts only for a moment.
@@ -244,10 +254,13 @@ export class ChangeWatch {
     const told = this.#electors.getOrInsertComputed(name, () => ({
       ...recordedElector(decisions, name),
       since: NEVER,
+      silentSince: NEVER,
     }));
     // After a leader's start, electors get this time to report. A problem that lasts no longer is not recorded.
     const { heardFor } = this.#dependencies.roster;
-    if (heard !== told.heard && (heard || now >= this.#dependencies.startedAt + heardFor)) {
+    told.silentSince = heard ? NEVER : Math.min(told.silentSince, now);
+    const isGone = now >= told.silentSince + Math.max(heardFor, this.#silenceMin - heardFor);
+    if (heard !== told.heard && (heard || isGone)) {
       told.heard = heard;
       const rule = heard ? CHANGE.electorHeard : CHANGE.electorNotHeard;
       const text = `elector ${name} is ${heard ? 'responding again' : 'no longer responding'}`;

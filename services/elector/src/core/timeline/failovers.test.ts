@@ -4,8 +4,8 @@
 import type { LostLease } from '@koi/lib/protocol/report';
 import test from 'ava';
 import type { Decision } from '../facts/charter.ts';
+import type { FailoverView } from '../facts/failover.ts';
 import type { EventRule } from '../facts/rule-names.ts';
-import type { FailoverView } from '../facts/view.ts';
 import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
 import { failovers } from './failovers.ts';
 

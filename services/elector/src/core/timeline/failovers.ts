@@ -4,8 +4,9 @@
 
 import type { WallTime } from '@koi/lib/base/time';
 import type { Decision } from '../facts/charter.ts';
+import type { FailoverView } from '../facts/failover.ts';
 import { CHANGE, CHOICE_RULES, type EventRule, GIVING_UP_RULES } from '../facts/rule-names.ts';
-import type { ClusterView, FailoverView } from '../facts/view.ts';
+import type { ClusterView } from '../facts/view.ts';
 
 /** Events that end a master's epoch without choosing the next master. */
 const ENDINGS: readonly EventRule[] = ['released', 'counted-out', 'confirmed-down', CHANGE.demoted];
@@ -40,14 +41,18 @@ type Draft = {
   heardAt?: WallTime;
 };
 
-/** The failovers of all groups of services, the oldest first. */
-export function failoversOf(view: Pick<ClusterView, 'decisions' | 'master' | 'groups'>) {
-  const { decisions, master, groups = [] } = view;
+/** The failovers of all groups of services, the oldest first: the stored reports, and what only the timeline shows. */
+export function failoversOf(
+  view: Pick<ClusterView, 'decisions' | 'reports' | 'master' | 'groups'>,
+): FailoverView[] {
+  const { decisions, reports = [], master, groups = [] } = view;
   const own = failovers(ofGroup(decisions, undefined), master, decisions);
   const others = groups.flatMap(({ name: group, master: holder }) =>
     failovers(ofGroup(decisions, group), holder, decisions).map((found) => ({ ...found, group })),
   );
-  return [...own, ...others].sort((a, b) => a.detectedAt - b.detectedAt);
+  const stored = new Set(reports.map(({ epoch }) => epoch));
+  const unstored = [...own, ...others].filter(({ epoch }) => !stored.has(epoch));
+  return [...reports, ...unstored].sort((a, b) => a.detectedAt - b.detectedAt);
 }
 
 /** The events of one group. Without a group: those of the cluster, and of services in no group. */
@@ -133,6 +138,7 @@ export function failovers(
         decidedAt: undefined,
         promotedAt: undefined,
         margin: '',
+        cause: event.text,
         events: [],
       };
       found.push(open);

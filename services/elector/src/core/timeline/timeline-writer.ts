@@ -2,6 +2,7 @@
 // there is no decision for a while, the changes get a version of their own. Decisions never wait for them. The number
 // and the length of events are limited: events of a kind make room for new ones of that kind (repeated-events.ts).
 import { type Duration, type Instant, NEVER, type WallTime } from '@koi/lib/base/time';
+import { isLeftBehind } from '@koi/lib/protocol/report';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import type { CharterBook } from '../choice/replication.ts';
 import type { Roster } from '../choice/roster.ts';
@@ -15,10 +16,12 @@ import {
   type Rejection,
 } from '../facts/charter.ts';
 import type { Outputs } from '../facts/effect.ts';
+import type { DataReport } from '../facts/failover.ts';
 import type { ElectorOptions } from '../facts/options.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { ElectorView } from '../facts/view.ts';
 import type { Peers } from '../leadership/peers.ts';
+import { reportsAfter } from './incident-reports.ts';
 import { eventsToDrop } from './repeated-events.ts';
 
 /** How long a change waits for another commit before it gets its own. */
@@ -80,22 +83,37 @@ export class TimelineWriter {
   /** Commits a change of the charter, with the decision that caused it, if there is one. */
   propose(
     change: Partial<Charter>,
-    decision: EventNote | undefined,
+    decision: DecisionNote | undefined,
     now: Instant,
     onCommit?: (charter: Charter, now: Instant) => void,
   ): void {
     const { replication, outputs } = this.#dependencies;
-    const decided =
-      decision === undefined ? [] : [this.#eventOf('decision', decision, now, change)];
+    const decided = (decision === undefined ? [] : [decision]).map(({ data: _, ...note }) =>
+      this.#eventOf('decision', note, now, change),
+    );
     const fresh = [...this.waiting, ...decided];
     this.waiting = [];
     this.deadline = NEVER;
-    const decisions =
-      fresh.length === 0 ? {} : { decisions: withEvents({ decisions: replication.events }, fresh) };
-    replication.propose({ ...change, ...decisions }, now, (charter, then) => {
-      if (fresh.length > 0) outputs.markChanged();
-      onCommit?.(charter, then);
-    });
+    replication.propose(
+      { ...change, ...this.#history(fresh, decision?.data) },
+      now,
+      (charter, then) => {
+        if (fresh.length > 0) outputs.markChanged();
+        onCommit?.(charter, then);
+      },
+    );
+  }
+
+  /** Returns the parts of the charter that change with these events. */
+  #history(fresh: readonly FreshEvent[], data: DecisionNote['data']): Partial<Charter> {
+    if (fresh.length === 0) return {};
+    const { replication, roster, group } = this.#dependencies;
+    const events = withEvents({ decisions: replication.events }, fresh);
+    const leftOutOn = (host: string) =>
+      (roster.get(host)?.report?.services ?? []).filter(isLeftBehind).map(({ name }) => name);
+    const news = { events, count: fresh.length, group, data, leftOutOn };
+    const reports = reportsAfter(replication.draft.reports ?? [], news);
+    return { decisions: events, ...(reports && { reports }) };
   }
 
   /** Writes changes that have waited long enough, unless a decision is due soon. */
@@ -112,6 +130,9 @@ export class TimelineWriter {
 /** The content of an event: its subject, its rule and its text. */
 export type EventNote = Pick<Decision, 'subject' | 'rule' | 'text'> &
   Partial<Pick<Decision, 'rejected' | 'choiceReason' | 'lostLease' | 'service' | 'silence'>>;
+
+/** A decision. If it elects a master, `data` goes into the report of that change. */
+export type DecisionNote = EventNote & { readonly data?: readonly DataReport[] };
 
 /** When the event happened, and under which leader. */
 export type EventContext = Pick<Decision, 'kind' | 'term' | 'epoch' | 'at' | 'group'>;

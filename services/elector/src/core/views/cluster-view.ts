@@ -17,7 +17,7 @@ import type {
   RunnerView,
 } from '../facts/view.ts';
 import { outranks, type Peers } from '../leadership/peers.ts';
-import { abandonedSwitchoverReason } from '../timeline/failovers.ts';
+import { abandonedSwitchoverReason, isChoice } from '../timeline/failovers.ts';
 import { readinessOf } from './failover-readiness.ts';
 import { serviceWarnings } from './host-warnings.ts';
 import { listenerWarnings } from './load-balancers.ts';
@@ -30,7 +30,7 @@ import type { ViewSource } from './view-source.ts';
  */
 export function describeCluster(source: ViewSource): ClusterView {
   const { charter = foundingCharter(), term, leader, now } = source;
-  const { revision, master, epoch, maintenance, manual, target, decisions } = charter;
+  const { revision, master, epoch, maintenance, manual, target, decisions, reports } = charter;
   const { text: waiting = '', until = NEVER } = source.mastership?.waiting ?? {};
   const electors = viewElectors(source);
   const known = source.roster.all().filter(({ name }) => !isRemoved(name, charter));
@@ -46,6 +46,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     manual,
     target,
     decisions,
+    ...(reports && { reports }),
     term,
     leader,
     electors,
@@ -162,10 +163,10 @@ export function replicatedServices(
   return (charter?.inSync ?? []).map((set) => {
     const { service, members, number } = set;
     // An election may leave its master alone in the set without an `in-sync` event.
-    const isChange = ({ rule, subject, service: changed }: Charter['decisions'][number]) =>
-      rule === CHANGE.inSync
-        ? changed === service
-        : rule === CHANGE.promoted && members.length === 1 && members[0] === subject;
+    const isChange = (event: Charter['decisions'][number]) =>
+      event.rule === CHANGE.inSync
+        ? event.service === service
+        : isChoice(event) && members.length === 1 && members[0] === event.subject;
     const since = charter?.decisions.findLast(isChange)?.at;
     // D12: the charter may still have the set of a removed service, which nobody updates any more.
     const text =

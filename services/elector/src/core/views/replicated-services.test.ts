@@ -31,13 +31,15 @@ function sinceOf(members: readonly string[], ...decisions: readonly Decision[]) 
   return replicatedServices(charter)[0]?.since;
 }
 
+const ELECTED = { ...event(30, 'only-one', 'a'), kind: 'decision' } as const;
+
 test('a set lasts since the last event about its service', (t) => {
   const others = event(20, CHANGE.inSync, '', 'web');
-  t.is(sinceOf(['a', 'b'], KEEPS_UP, others, event(30, CHANGE.promoted, 'a')), 10);
+  t.is(sinceOf(['a', 'b'], KEEPS_UP, others, ELECTED), 10);
 });
 
-test('a master that was elected with only its own data is alone since its promotion', (t) => {
-  t.is(sinceOf(['a'], KEEPS_UP, event(30, CHANGE.promoted, 'a')), 30);
+test('a master that was elected with only its own data is alone since its election', (t) => {
+  t.is(sinceOf(['a'], KEEPS_UP, ELECTED), 30);
   const alone = event(40, CHANGE.inSync, '', 'db');
-  t.is(sinceOf(['a'], KEEPS_UP, event(30, CHANGE.promoted, 'a'), alone), 40);
+  t.is(sinceOf(['a'], KEEPS_UP, ELECTED, alone), 40);
 });

@@ -1,5 +1,6 @@
 // Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages show this verdict,
 // and have no rules of their own.
+import { groupOption } from '@koi/lib/base/group-name';
 import { isComplete } from '@koi/lib/protocol/report';
 import { type Impact, MEANINGS, worstFirst } from '@koi/lib/protocol/verdict-impact';
 import {
@@ -30,7 +31,8 @@ export function verdictOf(view: NamedView): Verdict {
   if (leader === undefined) return { state: 'unknown', reason: 'nobody leads', outages: [] };
   const holder = runners.find(({ name }) => name === master);
   const outages = [...abandonedServices(view), ...(holder ? outagesOn(holder, view) : [])];
-  if (outages.length > 0) return { state: 'down', reason: outages.join('; '), outages };
+  if (outages.length > 0)
+    return { state: 'down', reason: outages.join('; '), outages, ...remedyForOutage(view) };
   const unfinished = holder && unpromotedCause(holder, view);
   // The report of a silent master is old, and so are all reports in maintenance.
   const isOld = mainReason !== undefined && (holder?.state === 'disconnected' || view.maintenance);
@@ -39,6 +41,23 @@ export function verdictOf(view: NamedView): Verdict {
   if (mainReason !== undefined) return blockedVerdict(impact, mainReason, blocked);
   const failure = holder?.state === 'disconnected' ? 'stays silent' : 'fails';
   return { state: 'ready', reason: `if ${master} ${failure}, another host takes over`, outages };
+}
+
+/** Whether clients are served: a master that is heard has promoted its services, and none of them is down. */
+export function isServing(view: NamedView): boolean {
+  const { state, impact } = verdictOf(view);
+  const holder = view.runners.find(({ name }) => name === view.master);
+  return holder?.state === 'master' && state !== 'down' && impact !== 'not-serving';
+}
+
+/** Names the host that could serve instead of the master, if there is one. */
+function remedyForOutage({ master, successor, name, runners }: NamedView): Pick<Verdict, 'remedy'> {
+  const isHandingBack = runners.some(({ report }) => report?.handingBack !== undefined);
+  if (successor === undefined || isHandingBack) return {};
+  const command = `koi-admin promote ${successor}${groupOption(name ?? '')}`;
+  return {
+    remedy: `fix that on ${master}, or move the services to ${successor} with "${command}"`,
+  };
 }
 
 function blockedVerdict(
@@ -68,7 +87,7 @@ export function wholeVerdictOf(view: ClusterView): Verdict {
   const [worst = own] = all;
   const outages = all.flatMap((one) => one.outages);
   if (worst.state !== 'blocked')
-    return { state: worst.state, reason: outages.join('; ') || worst.reason, outages };
+    return { ...worst, reason: outages.join('; ') || worst.reason, outages };
   return { ...worst, reasons: [...new Set(all.flatMap(({ reasons = [] }) => reasons))] };
 }
 

@@ -21,7 +21,7 @@ import {
 } from '@koi/lib/rpc/wire-value';
 import type { Service } from '@koi/lib/server/caller';
 import { describeUnknownRunner } from '../../core/choice/choice-text.ts';
-import { failoversOf } from '../../core/timeline/failovers.ts';
+import { incidentsOf } from '../../core/views/incident-views.ts';
 import { NAMES_MAX } from '../wire/wire-charter.ts';
 import { callAuthorOf } from './call-author.ts';
 import { createClusterWatch } from './cluster-watch.ts';
@@ -83,9 +83,11 @@ export function createAdminService(
       const since = wallFromWire(request.since);
       const events = view().decisions.filter(({ number, at }) => number > after && at >= since);
       const numbers = new Set(events.map(({ number }) => number));
-      // All remembered events are searched, so a failover that started before the requested range is returned whole.
-      const failovers = failoversOf(view()).filter((one) =>
-        one.events.some((number) => numbers.has(number)),
+      // A report outlasts its events. One that began before the requested range is returned whole.
+      const failovers = incidentsOf(view()).filter(
+        ({ events: own, promotedAt, detectedAt }) =>
+          own.some((number) => numbers.has(number)) ||
+          (own.some((number) => number > after) && (promotedAt ?? detectedAt) >= since),
       );
       return viewToWire(ListEventsResponseSchema, { events, failovers });
     }),

@@ -13,7 +13,7 @@ import type { HttpQuery, Reply } from '@koi/lib/server/http-server';
 import type { Elector } from '../../core/elector.ts';
 import type { Input } from '../../core/facts/input.ts';
 import type { RunnerView } from '../../core/facts/view.ts';
-import { failoversOf } from '../../core/timeline/failovers.ts';
+import { incidentsOf } from '../../core/views/incident-views.ts';
 import { clusterToWire, viewToWire } from '../admin/wire-view.ts';
 import type { PeerBuilds } from '../peers/peer-builds.ts';
 import { type HealthQuestion, type HostStanding, readHealthPath } from './health-paths.ts';
@@ -98,9 +98,11 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
   /** The data of the page, which asks for it every second. */
   function answerPage(): Reply {
     const whole = view();
-    const last = failoversOf(whole).findLast(({ from }) => from !== undefined);
-    const failover = last && toJson(FailoverSchema, viewToWire(FailoverSchema, last));
-    return json(200, { asked: self.name, cluster: clusterJson(), failover });
+    const changes = incidentsOf(whole)
+      .filter(({ from }) => from !== undefined)
+      .map((one) => toJson(FailoverSchema, viewToWire(FailoverSchema, one)));
+    const [failover, ...earlier] = changes.reverse();
+    return json(200, { asked: self.name, cluster: clusterJson(), failover, earlier });
   }
 
   return async ({ path, parameters }: HttpQuery): Promise<Reply> => {

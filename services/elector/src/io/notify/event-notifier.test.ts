@@ -8,6 +8,7 @@ import { createClock } from '@koi/lib/loop/clock';
 import test, { type ExecutionContext } from 'ava';
 import type { Decision } from '../../core/facts/charter.ts';
 import type { Deliveries } from '../../core/facts/host-condition.ts';
+import { emptyView } from '../admin/admin-stage.fixture.ts';
 import { Courier } from './courier.ts';
 import { EventNotifier } from './event-notifier.ts';
 import { type Notice, openReceiver } from './receiver.fixture.ts';
@@ -52,6 +53,7 @@ function lead(t: ExecutionContext, kept: ReturnType<typeof charter>, to: Receive
       get notified() {
         return kept.notified;
       },
+      cluster: () => emptyView,
       deliveriesOfOthers: () => ({
         sending: others().flatMap(({ sending }) => sending),
         sent: others().flatMap(({ sent }) => sent),

@@ -18,7 +18,7 @@ export interface EventNotifierOptions {
   readonly cluster: string;
   /** The current setting. Undefined if `notify` is not set. */
   readonly notify: () => Notify | undefined;
-  readonly core: Pick<Elector, 'events' | 'notified' | 'deliveriesOfOthers'>;
+  readonly core: Pick<Elector, 'events' | 'notified' | 'deliveriesOfOthers' | 'cluster'>;
   readonly clock: Clock;
   readonly courier: Pick<Courier, 'send'>;
   /** Stores in the charter up to which event all notifications are completed. */
@@ -111,8 +111,9 @@ export class EventNotifier {
   }
 
   #lettersOf(event: Decision, events: readonly Decision[]): readonly AddressedNotice[] {
-    const { cluster, notify } = this.#options;
-    const forPeople = notify()?.people && noticeForPeople(event, events, cluster);
+    const { cluster, notify, core, clock } = this.#options;
+    const view = () => core.cluster(clock.now());
+    const forPeople = notify()?.people && noticeForPeople(event, events, cluster, view);
     const notice = noticeOf(event, events, cluster);
     const forOthers = (notify()?.decisions ?? []).flatMap((_, index) =>
       notice === undefined

@@ -1,6 +1,7 @@
 // Tests the notification after a lost lease that has ended without a successor.
 import test from 'ava';
 import type { Decision } from '../../core/facts/charter.ts';
+import { emptyView } from '../admin/admin-stage.fixture.ts';
 import { noticeForPeople, noticeOf } from './notice.ts';
 
 const told = { term: 1, text: '', rejected: [], subject: 'a' };
@@ -21,9 +22,12 @@ const EVENTS: readonly Decision[] = [
 
 test('a resumed primary is called an interruption', (t) => {
   for (const notice of [noticeOf, noticeForPeople]) {
-    t.like(notice(PROMOTED, EVENTS, 'shop'), {
-      text: 'shop: interruption: a lost its lease, but has now resumed its suspended primary',
-      resumed: true,
-    });
+    t.like(
+      notice(PROMOTED, EVENTS, 'shop', () => emptyView),
+      {
+        text: 'shop: interruption: a lost its lease, but has now resumed its suspended primary',
+        resumed: true,
+      },
+    );
   }
 });

@@ -3,9 +3,11 @@ import { type Duration, describeLowerBound } from '@koi/lib/base/time';
 import type { Impact } from '@koi/lib/protocol/verdict-impact';
 import type { Decision } from '../../core/facts/charter.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
-import { failovers, ofGroup } from '../../core/timeline/failovers.ts';
+import type { ClusterView } from '../../core/facts/view.ts';
+import { failovers, failoversOf, ofGroup } from '../../core/timeline/failovers.ts';
 import { type Topic, transitionOf } from '../../core/timeline/protection-events.ts';
 import { impactIn } from './loss-text.ts';
+import { failoverText, topicText } from './people-text.ts';
 
 /** The JSON that is posted, or written to a program's standard input. Chat servers show `text`. */
 export interface Notice {
@@ -58,26 +60,30 @@ export function noticeOf(
 
 /**
  * Returns an event's notification for `notify.people`. Undefined unless the event completes an unplanned failover, or
- * changes the state of the protection, an outage or the archive.
+ * changes the state of the protection, an outage or the archive. `view` returns the present state of the cluster.
  */
 export function noticeForPeople(
   event: Decision,
   events: readonly Decision[],
   cluster: string,
+  view: () => ClusterView,
 ): Notice | undefined {
   const turn = transitionOf(event, events);
   if (turn !== undefined) {
     const impact = turn === CHANGE.unprotected ? impactIn(event.text) : undefined;
-    return { ...notice(turn, event.text, event, cluster), ...(impact && { impact }) };
+    return { ...notice(turn, topicText(event, view()), event, cluster), ...(impact && { impact }) };
   }
   const change = changeEndedBy(event, events);
   if (change === undefined || change.planned) return undefined;
   const { from } = change;
   // The sentence has no time, since the gap leaves out how long nobody has led.
-  const sentence =
+  const headline =
     from === event.subject
-      ? `failover: ${from} lost its role, but is now master again`
+      ? `failover: ${from} lost its role and has regained it`
       : `failover: ${event.subject} has taken over from ${from}`;
+  const present = view();
+  const report = failoversOf(present).find(({ epoch }) => epoch === event.epoch);
+  const sentence = report === undefined ? headline : failoverText(headline, report, present);
   return failoverNotice(change, sentence, event, cluster);
 }
 

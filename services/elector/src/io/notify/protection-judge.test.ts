@@ -18,6 +18,8 @@ const runnersWith = (...checks: readonly Check[]) => [
 ];
 const runners = runnersWith();
 
+const REMEDY = '. Remedy: fix that on a, or move the services to b with "koi-admin promote b"';
+
 type Part = Partial<ClusterView>;
 
 const READY: Part = {};
@@ -216,7 +218,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       ]),
       [60, READY],
     ],
-    [`down: ${crashOn('a')}`, UP],
+    [`down: ${crashOn('a')}${REMEDY}`, UP],
   ],
   [
     'a crash loop on all hosts',
@@ -224,7 +226,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       [600, BROKEN_EVERYWHERE],
       [60, READY],
     ],
-    [`down: ${crashOn('a')}`, UP],
+    [`down: ${crashOn('a')}${REMEDY}`, UP],
   ],
   ['a loss that another elector reports', [[600, { ...LOST, leader: 'b' }]], []],
   [
@@ -268,7 +270,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       [60, FULL],
       [60, READY],
     ],
-    ['down: db on a fails the check disk: it is full', UP],
+    [`down: db on a fails the check disk: it is full${REMEDY}`, UP],
   ],
   ['a demotion by an administrator', [[600, { ...DOWN, ...PLANNED, manual: true }]], []],
   [
@@ -538,4 +540,61 @@ test('people hear of a certificate that has to be renewed', (t) => {
   t.deepEqual([...sample(), ...sample()].filter(aboutExpiry), []);
   const changes = [...sample('that of b expires'), ...sample('that of b expires')];
   t.like(changes.find(aboutExpiry), { rule: 'certificate-expires', text: 'that of b expires' });
+});
+
+/** b has just been elected after the death of a. */
+function afterFailover(state: 'promoting' | 'promoted'): Part {
+  const services = [serviceReportOf('db', { state })];
+  const times = {
+    detectedAt: 0,
+    demotedAt: 0,
+    decidedAt: 0,
+    promotedAt: undefined,
+    gap: undefined,
+  };
+  const report = {
+    epoch: 2,
+    fromEpoch: 1,
+    from: 'a',
+    to: 'b',
+    planned: false,
+    margin: '',
+    events: [],
+    cause: '',
+    ...times,
+  };
+  return {
+    epoch: 2,
+    master: 'b',
+    successor: 'a',
+    reports: [report],
+    runners: [{ ...master, name: 'b', report: reportOf(1, { services }) }],
+  };
+}
+
+test('a new master that does not serve within seconds is reported as down, with no all-clear', (t) => {
+  const [slow, done] = [afterFailover('promoting'), afterFailover('promoted')];
+  t.deepEqual(
+    play([
+      [60, READY],
+      [4, slow],
+      [60, done],
+    ]),
+    [FIRST],
+  );
+  t.deepEqual(
+    play([
+      [60, READY],
+      [60, LOST],
+      [200, slow],
+    ]).slice(2),
+    ['down: the master b is not running its services'],
+  );
+  t.regex(
+    play([
+      [60, READY],
+      [5, slow],
+    ]).at(-1) ?? '',
+    /^down: /,
+  );
 });

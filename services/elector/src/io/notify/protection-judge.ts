@@ -30,6 +30,9 @@ import { watchdogStateOf } from './watchdog-topic.ts';
 /** Planned work is no news, unless somebody has forgotten to end it. */
 const PLANNED_MAX: Duration = 15 * 60_000;
 
+/** How long a new master may take to serve after a failover, before people hear of the outage. */
+const TAKEOVER_MAX: Duration = 4_000;
+
 /** After so many later changes the last event is repeated, before the timeline forgets it. */
 const REPEAT_AFTER = CHANGES_MAX - 50;
 
@@ -93,6 +96,11 @@ export class ProtectionJudge {
   readonly #tallies = new Map<string, Tally>();
   /** By group. */
   readonly #work = new Map<string | undefined, PlannedWork>();
+  /** By group: the last epoch that was seen, and for how long its master has not served. Undefined once it has. */
+  readonly #takeovers = new Map<
+    string | undefined,
+    { epoch: number; idle: Duration | undefined }
+  >();
 
   constructor(name: string) {
     this.#name = name;
@@ -141,10 +149,12 @@ export class ProtectionJudge {
         // Clients notice an outage, whatever work has led to it.
         const isExplained = state === 'bad' && isAtWork && topic === TOPICS.protection;
         const judged = isExplained ? 'planned' : state;
-        const lasting = this.#tallyOf(topic, group.name).add(judged, elapsed, after, {
+        const tallied = this.#tallyOf(topic, group.name).add(judged, elapsed, after, {
           isEnding,
           isExpected,
         });
+        const isOverdue = topic === TOPICS.outage && this.#isTakeoverOverdue(group, state, elapsed);
+        const lasting = isOverdue ? 'bad' : tallied;
         return {
           group: group.name,
           topic,
@@ -167,6 +177,25 @@ export class ProtectionJudge {
     const rank = ({ rule }: Wording) => Number(rule === CHANGE.down) - Number(rule === CHANGE.up);
     const ordered = changes.toSorted((one, other) => rank(one) - rank(other));
     return { changes: leader === this.#name ? ordered : [], isLeaderless: false, isCalm };
+  }
+
+  /**
+   * Whether a failover has elected a master that does not serve yet, and people should hear of that now: it has taken
+   * some seconds, or the promotion has ended without success.
+   */
+  #isTakeoverOverdue(
+    { name, epoch, reports = [] }: ClusterView & { readonly name: string | undefined },
+    state: TopicState['state'],
+    elapsed: Duration,
+  ): boolean {
+    const known = this.#takeovers.get(name);
+    const before = known?.epoch === epoch ? known.idle : 0;
+    const idle = state === 'good' || before === undefined ? undefined : before + elapsed;
+    this.#takeovers.set(name, { epoch, idle });
+    const report = reports.findLast((one) => one.epoch === epoch);
+    if (idle === undefined || state !== 'bad' || report?.from === undefined || report.planned)
+      return false;
+    return idle > TAKEOVER_MAX || report.promotedAt !== undefined;
   }
 
   #tallyOf({ good }: Topic, group = ''): Tally {

@@ -58,6 +58,8 @@ export function protectionStateOf(view: ClusterView, isNew: boolean): TopicState
   const holder = runners.find(({ name }) => name === master);
   // The standby may be about to take over, and then has none of its own.
   if (holder?.state === 'disconnected') return { state: 'unknown', text: '' };
+  // That would sound like an all-clear.
+  if (!isNew && outageStateOf(view).state === 'bad') return { state: 'unknown', text: '' };
   // A cluster without services is READY, too, but there is nothing to protect yet.
   const services = holder?.report?.services ?? [];
   if (isNew && services.length === 0) return { state: 'bad', text: '' };
@@ -73,8 +75,12 @@ export function protectionStateOf(view: ClusterView, isNew: boolean): TopicState
  */
 export function outageStateOf(view: ClusterView): TopicState {
   const { maintenance, manual, master, waiting, runners } = view;
-  const { state, reason } = verdictOf(view);
-  if (state === 'down') return { state: maintenance ? 'planned' : 'bad', text: `down: ${reason}` };
+  const { state, reason, remedy } = verdictOf(view);
+  if (state === 'down')
+    return {
+      state: maintenance ? 'planned' : 'bad',
+      text: `down: ${reason}${remedy ? `. Remedy: ${remedy}` : ''}`,
+    };
   // No script runs, so koi sees nothing.
   if (maintenance) return { state: 'unknown', text: '' };
   const holder = masterOf(view);

@@ -74,8 +74,8 @@ export class PeerInputCheck {
 function refuseAbove(most: number, part: object, name: string, isCharter = false): void {
   for (const key in part) {
     const value: unknown = Reflect.get(part, key);
-    // No count continues from it, and a margin may be days long.
-    if (key === 'lostLease') continue;
+    // No count continues from these, and a margin or an outage may be days long.
+    if (key === 'lostLease' || key === 'reports') continue;
     if (typeof value === 'object' && value !== null) {
       refuseAbove(most, value, key, isCharter || key === 'charter');
     }

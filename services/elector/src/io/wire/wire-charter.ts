@@ -46,6 +46,7 @@ import {
 } from '../../core/facts/rule-names.ts';
 import { isChoice } from '../../core/timeline/failovers.ts';
 import { choiceReasonIn, lostLeaseIn, serviceIn } from './text-only-events.ts';
+import { reportsCodec } from './wire-reports.ts';
 
 /** How many names each list of a charter may have: also of runners that were forgotten long ago. */
 export const NAMES_MAX = 4_096;
@@ -207,7 +208,10 @@ const whole = w.message('charter', {
   ...role,
   notified: w.maybe(w.count),
   decisions: w.listOf(decisionCodec, EVENTS_MAX),
-} satisfies w.Table<Charter, 'groups' | 'homes' | 'groupEpoch' | 'restart' | DerivedField>);
+} satisfies w.Table<
+  Charter,
+  'groups' | 'homes' | 'groupEpoch' | 'restart' | 'reports' | DerivedField
+>);
 
 export const charterCodec = {
   toWire: (charter: Charter): MessageInitShape<typeof CharterSchema> => ({
@@ -215,6 +219,7 @@ export const charterCodec = {
     groups: Object.entries(charter.groups ?? {}).map(([name, own]) =>
       group.toWire({ ...own, name }),
     ),
+    reports: reportsCodec.toWire(charter.reports ?? []),
     homes: homes.toWire(charter.homes ?? []),
     groupEpoch: w.count.toWire(charter.groupEpoch ?? 0),
     ...(charter.restart && { restart: restart.toWire(charter.restart) }),
@@ -223,6 +228,9 @@ export const charterCodec = {
     ...whole.fromWire(wire),
     ...(wire.groups.length > 0 && { groups: groupsFromWire(wire.groups) }),
     ...(wire.homes.length > 0 && { homes: homes.fromWire(wire.homes, 'charter.homes') }),
+    ...(wire.reports.length > 0 && {
+      reports: reportsCodec.fromWire(wire.reports, 'charter.reports'),
+    }),
     ...(wire.restart && { restart: restart.fromWire(wire.restart) }),
     ...(wire.groupEpoch > 0n && {
       groupEpoch: w.count.fromWire(wire.groupEpoch, 'charter.group_epoch'),
