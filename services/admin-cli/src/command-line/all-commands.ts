@@ -220,6 +220,18 @@ try again.`)
     )
     .changes(change.promoteChange, change.promoteBestChange);
   program
+    .command('drill')
+    .description('prove that a failover would work, by switching over to each standby and back')
+    .option('--yes', 'do not ask for confirmation')
+    .option(...GROUP)
+    .details(`
+On each standby in turn, koi waits until all checks pass. Then it returns to the
+present master, and prints a report. Each switchover disconnects the clients.
+If you interrupt the drill, the host that it has reached stays master.
+Exit codes: 0 every standby has passed, 1 one has failed or was not tried.`)
+    .examples('drill', 'drill --group web', 'drill --yes -o json')
+    .asks(() => import('../commands/drill.ts'));
+  program
     .command('demote')
     .description(
       'demote the master, and leave the cluster without one until you run `elect` or `promote` (manual mode)',
