@@ -346,7 +346,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: 'the last master is not awaited after an outage of all hosts',
     rule: 'M18',
-    edits: [lastMaster('name === undefined || isBack', 'true || isBack')],
+    edits: [lastMaster('|| isBack ||', '|| isBack || !isBack ||')],
     story: 'the-last-master-is-awaited',
     promise: { mustHold: 'r-b is never promoted' },
   },
