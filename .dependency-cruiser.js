@@ -142,6 +142,7 @@ const PURE_FILES = [
   'protocol/in-sync-set',
   'protocol/leftover',
   'protocol/link-fault',
+  'protocol/outage-warning',
   'protocol/report',
   'protocol/reported-agent',
   'protocol/service-data',

@@ -230,6 +230,7 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
   resumableFrom: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   restartOrders: fc.constantFrom([{ service: 'web', number: 2_000_001 }], undefined),
   confirms: fc.constantFrom(true, undefined),
+  onTrial: fc.constantFrom(true, undefined),
   bulletin: fc.option(
     fc.record({
       number: count,

@@ -5,7 +5,8 @@ export interface LinkFault {
   readonly elector: string;
   /**
    * `cut`: the daemon has no stream to the elector. `stalled`: the same, but the elector's host accepts connections and
-   * then stays silent. `small-only`: small messages pass, and large ones do not.
+   * then stays silent. `small-only`: small messages pass, and large ones do not. `untested`: no test has passed
+   * since the daemon started, and none of the other faults is proven yet.
    */
-  readonly kind: 'cut' | 'stalled' | 'small-only';
+  readonly kind: 'cut' | 'stalled' | 'small-only' | 'untested';
 }

@@ -43,16 +43,20 @@ class FakeLink {
 }
 
 /** The trials of a daemon on `host`, with streams to the electors a and c. */
-function trialsOn(host = 'b') {
+function trialsOn(host = 'b', firstOfC: EchoResult = 'passed') {
   const clock = new FakeClock();
   const [a, c] = [new FakeLink('a'), new FakeLink('c')];
+  c.result = firstOfC;
   const told: (readonly LinkFault[] | undefined)[] = [];
   const trials = new LinkTrials({
     host,
     streams: [a, c],
     clock,
     echoTo: (elector) => (elector === 'a' ? a : c),
-    onChange: (faults) => told.push(faults),
+    onChange: (faults) => {
+      const proven = faults?.filter(({ kind }) => kind !== 'untested') ?? [];
+      if (proven.length > 0 || told.at(-1) !== undefined) told.push(faults);
+    },
     onFault: (error) => {
       throw error;
     },
@@ -82,8 +86,21 @@ test('a good link gets an echo at once and then four a minute, all on one connec
   t.is(clock.timers, 0);
 });
 
+test('a link is untested until an echo has passed', async (t) => {
+  const { c, pass, trials } = trialsOn('b', 'stuck');
+  t.deepEqual(
+    trials.faults?.map(({ kind }) => kind),
+    ['untested', 'untested'],
+  );
+  t.is(await pass(1), 'c untested');
+  c.result = 'passed';
+  t.is(await pass(1), undefined);
+});
+
 test('three echoes must get stuck while the stream works, and one that passes ends the fault', async (t) => {
   const { c, told, pass } = trialsOn();
+  await pass(1);
+  c.reopen();
   c.result = 'stuck';
   t.is(await pass(2), undefined);
   c.result = 'passed';
@@ -94,6 +111,7 @@ test('three echoes must get stuck while the stream works, and one that passes en
   c.fail('stuck');
   t.is(await pass(30), 'c small-only', 'a large message has broken the stream, too');
   c.reopen();
+  Object.assign(c, { openedAt: 2, lastHeard: 2 });
   t.is(await pass(2), undefined);
   t.deepEqual(told, [[{ elector: 'c', kind: 'small-only' }], undefined]);
 });

@@ -12,6 +12,9 @@ import type { LinkFault } from './link-fault.ts';
 /** Delays are counted in ticks of this length, so that a pause of this process is not blamed on a link. */
 const TICK: Duration = 1_000;
 
+/** For a few seconds after the start, new streams are looked for more often. */
+const FIRST_LOOKS = { every: 100, count: 50 };
+
 /** The pause after an echo, and the shorter one while the link has a fault. */
 const REST_TICKS = 15;
 const FAULTY_REST_TICKS = 5;
@@ -50,6 +53,8 @@ class Trial {
   /** How many echoes in a row got stuck, and how many of them did so while small messages got through. */
   #stuck = 0;
   #stuckAlone = 0;
+  /** Whether the link has been seen to work since the daemon started. */
+  #isTested = false;
 
   constructor(stream: Stream, echo: Echo, clock: Clock) {
     this.stream = stream;
@@ -59,8 +64,14 @@ class Trial {
 
   get fault(): LinkFault['kind'] | undefined {
     if (this.#stuckAlone >= STUCK_MIN) return 'small-only';
-    if (this.#downTicks <= DOWN_TICKS_MAX || isUp(this.stream)) return undefined;
+    if (this.#downTicks <= DOWN_TICKS_MAX || isUp(this.stream))
+      return this.#isTested ? undefined : 'untested';
     return this.#stuck >= STUCK_MIN ? 'stalled' : 'cut';
+  }
+
+  /** Whether the first test is due. It does not wait for a tick, since READY waits for it. */
+  get awaitsFirstTest(): boolean {
+    return this.#openedAt === undefined && isUp(this.stream);
   }
 
   /**
@@ -101,6 +112,7 @@ class Trial {
   /** `wasHeard`: whether messages have arrived on the stream during this echo. */
   #note(result: EchoResult, wasHeard: boolean): void {
     const isStuck = result === 'stuck' || result === 'stuck-after-greeting';
+    this.#isTested ||= !isStuck && isUp(this.stream);
     this.#stuck = isStuck ? this.#stuck + 1 : 0;
     if (!isStuck) this.#stuckAlone = 0;
     else if (wasHeard || result === 'stuck-after-greeting') this.#stuckAlone += 1;
@@ -129,6 +141,7 @@ export class LinkTrials {
   readonly #trials: readonly Trial[];
   #told: readonly LinkFault[] | undefined;
   #cancel = () => {};
+  #cancelLook = () => {};
 
   constructor(options: LinkTrialOptions) {
     const { host, streams, clock, echoTo } = options;
@@ -147,21 +160,44 @@ export class LinkTrials {
   }
 
   start(): void {
-    const { clock } = this.#options;
-    this.#cancel = clock.at(clock.now() + TICK, () => this.#tick(), 'idle');
+    this.#scheduleTick();
+    this.#look(FIRST_LOOKS.count);
   }
 
   stop(): void {
     this.#cancel();
+    this.#cancelLook();
     for (const { echo } of this.#trials) echo.close();
   }
 
-  #tick(): void {
+  #scheduleTick(): void {
+    const { clock } = this.#options;
+    this.#cancel = clock.at(
+      clock.now() + TICK,
+      () => {
+        this.#scheduleTick();
+        this.#tick(this.#trials);
+      },
+      'idle',
+    );
+  }
+
+  #look(left: number): void {
+    const { clock } = this.#options;
+    this.#tick(this.#trials.filter(({ awaitsFirstTest }) => awaitsFirstTest));
+    if (left > 0 && this.faults !== undefined)
+      this.#cancelLook = clock.at(
+        clock.now() + FIRST_LOOKS.every,
+        () => this.#look(left - 1),
+        'idle',
+      );
+  }
+
+  #tick(trials: readonly Trial[]): void {
     const { host, streams, onChange, onFault } = this.#options;
-    this.start();
     const isCutOff = !this.#trials.some(({ stream }) => isUp(stream));
     const isCovered = streams.some((stream) => stream.peer === host && isUp(stream));
-    for (const trial of this.#trials) trial.tick({ isCutOff, isCovered }).catch(onFault);
+    for (const trial of trials) trial.tick({ isCutOff, isCovered }).catch(onFault);
     const { faults } = this;
     if (!deepEqual(faults, this.#told)) onChange?.(faults);
     this.#told = faults;

@@ -22,6 +22,14 @@ export const METRICS = {
     'What a blocked verdict means: not-serving, no-failover or risky-failover.',
     'impact',
   ),
+  verdict_reason: metric(
+    'gauge',
+    'One sample for each cause that keeps the verdict from being ready; `subject` is the host on which it lies.',
+    'code',
+    'impact',
+    'subject',
+    'service',
+  ),
   failover_possible: metric(
     'gauge',
     'Whether koi is confident that another host would take over if the master failed.',

@@ -1,6 +1,8 @@
-// Tests with real daemons what koi says when an application works on only some hosts: in a drill, and after a failover.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// Tests with real daemons what koi says when an application works on only some hosts: in a drill, a switchover
+// and a failover.
+import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { until } from '@koi/lib/base/until.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { openReceiver } from '../../../services/elector/src/io/notify/receiver.fixture.ts';
@@ -70,7 +72,7 @@ test.serial(
     t.is(bad.exit, 1);
     t.regex(
       bad.out,
-      /FAILED\nb: failed: shop: .*password: No such file.*\nc: not tried.*\nback to a: passed\n.*a is master\n$/s,
+      /FAILED\nb: failed: .*shop .*password: No such file.*\nc: not tried.*\nback to a: passed\n.*a is master\n$/s,
     );
     t.deepEqual(cluster.faults(), []);
   },
@@ -112,5 +114,46 @@ test.serial(
     await people.until(() => kinds().includes('up'));
     t.log(people.notices.map(({ text }) => text));
     t.notRegex(people.notices.at(-1)?.text ?? '', /down/i);
+  },
+);
+
+test.serial('a switchover whose application fails goes back, unless it is forced', async (t) => {
+  const { cluster, admin, untilReady, passwordOf } = await start(t);
+  rmSync(passwordOf('b'));
+  const undone = await admin('promote', 'b', '--wait');
+  t.is(undone.exit, 1);
+  t.regex(
+    undone.err,
+    /the role goes back to a .* shop has failed there: .*password: No such file.*\n.*a is master/,
+  );
+  t.regex(
+    (await admin('promote', 'b')).err,
+    /b would not serve the clients: .* failed while this host was master/,
+  );
+  t.regex((await admin('events', '--failovers')).out, /from b to a .*\n.*the role goes back to a/);
+
+  t.is((await admin('promote', 'b', '--force', '--wait')).exit, 1);
+  await setTimeout(7_000);
+  t.regex(
+    (await admin('get-cluster', '--check')).out,
+    /^DOWN: shop on b .*; remedy: .*koi-admin promote/,
+  );
+  writeFileSync(passwordOf('b'), '');
+  await untilReady();
+  t.deepEqual(cluster.faults(), []);
+});
+
+test.serial(
+  'a master whose scripts koi will not run is DOWN, whatever the standbys do',
+  async (t) => {
+    const { cluster, admin } = await start(t);
+    for (const host of ['a', 'b', 'c'])
+      chmodSync(join(cluster.servicesOf(host), '30-shop/promote'), 0o777);
+    const verdict = async () => (await admin('get-cluster', '--check')).out;
+    await until(async () => (await verdict()).startsWith('DOWN'), { every: 500 });
+    t.regex(
+      await verdict(),
+      /^DOWN: shop on a fails the check supervised: koi cannot tell whether it is running/,
+    );
   },
 );

@@ -30,7 +30,7 @@ runners
 │  failed 12.0 s ago
 │  cannot become master: it is passive
 │  └─ web  failed  not promotable  start exited with 1
-└─ c  disconnected                       never heard
+└─ c  disconnected                       not heard by this elector
    stopped by an administrator
    cannot become master: it has not reported
 `;
@@ -46,14 +46,14 @@ electors
 └─ c  not heard  127.0.0.1:42013  priority 1
    its list has 2 electors
 runners
-├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago  epoch 2  released 1  koi 0.4.0 (0123456789ab)
+├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago           epoch 2  released 1  koi 0.4.0 (0123456789ab)
 │  ├─ 01  database  promoted   promotable  status is running (process 4711)  needs a restart to apply max_connections
 │  └─     web       promoting  promotable
-├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago                        koi 0.3.0
+├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago                                 koi 0.3.0
 │  failed 12.0 s ago
 │  cannot become master: it is passive
 │  └─ web  failed  not promotable  start exited with 1
-└─ c  disconnected           priority 0             never heard
+└─ c  disconnected           priority 0             not heard by this elector
    stopped by an administrator
    cannot become master: it has not reported
 `;

@@ -1,6 +1,8 @@
 // A simulated administrator who gives random orders during a storm, each to the elector that another one names as the
 // leader. After the storm, the administrator ends whatever keeps the cluster from having a master.
+import { APPLICATION_CHECKS } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
+import { failedChecks } from '../../../services/elector/src/core/choice/failed-checks.ts';
 import type { Command } from '../../../services/elector/src/core/facts/input.ts';
 import type { ClusterView } from '../../../services/elector/src/core/facts/view.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -154,6 +156,8 @@ export class Administrator {
       if (runner === undefined || this.#cluster.promotes(runner, own)) continue;
       this.#give({ kind: 'confirm-down', runner }, 'admin', random, () => {}, group);
     }
+    this.#recoverRepaired(view, undefined, random);
+    this.#recoverRepaired(view?.groups?.[0], GROUP, random);
     if (view?.waiting.includes('is not sending them'))
       this.#restorePassword(() => /(\S+) has commits that this host lacks/.exec(view.waiting)?.[1]);
     if (view?.waiting.includes('--accept-loss')) {
@@ -164,6 +168,15 @@ export class Administrator {
     if (this.#isImpatient && view !== undefined && view.master === undefined)
       this.#give({ kind: 'accept-loss' }, 'admin', random, () => {});
     sim.after(this.#repeatAfter, () => this.#confirmWhatIsAsked(random));
+  }
+
+  /** M19: a standby remembers the failure of its trial. The storm is over, so the cause is repaired. */
+  #recoverRepaired(view: ClusterView | undefined, group: string | undefined, random: Random): void {
+    for (const { name, report } of view?.runners ?? []) {
+      const failed = failedChecks(report ?? { services: [] });
+      if (failed.some((check) => check.name === APPLICATION_CHECKS.master && !check.untried))
+        this.#give({ kind: 'recover', runner: name }, 'admin', random, () => {}, group);
+    }
   }
 
   /** Only a primary applies a new password. A standby that has to catch up before there is one needs the old one. */

@@ -34,6 +34,7 @@ export function spoilApplication(storm: Storm): void {
   if (random.chance(0.5)) soon(() => random.pick(SECOND_FAULTS)?.(storm));
   if (random.chance(0.4)) soon(() => orderRestart(storm, runner, service));
   if (random.chance(0.1)) soon(() => changeKeys(storm, runner, service));
+  if (random.chance(0.3)) switchToBrokenHost(storm, runner, service);
 }
 
 function spoilScripts(storm: Storm, runner: SimRunner, service: string): void {
@@ -49,6 +50,20 @@ function spoilScripts(storm: Storm, runner: SimRunner, service: string): void {
     scripts.defects.set(service, defect);
     storm.until(lasts, () => scripts.defects.delete(service));
   }
+}
+
+/** M19: an administrator switches over to a host on which the application does not come up. */
+function switchToBrokenHost(storm: Storm, runner: SimRunner, service: string): void {
+  const [leader] = storm.cluster.leaders;
+  if (leader === undefined) return;
+  const { name, goesBy, group, scripts } = runner;
+  const force = storm.random.chance(0.2);
+  storm.say(
+    `an administrator ${force ? 'forces' : 'promotes'} ${name}, where ${service} fails in promote`,
+  );
+  scripts.defects.set(service, { promote: 'fails' });
+  storm.until(storm.random.between(2_000, 12_000), () => scripts.defects.delete(service));
+  leader.order({ kind: 'promote', runner: goesBy, force }, storm.felt, group);
 }
 
 /** F7: an administrator restarts a service in place. */

@@ -204,8 +204,8 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: '2',
     edits: [
       verdicts(
-        'return change({ target: runner, forced, manual: false, inSync }, runner',
-        'return change({ target: runner, forced, manual: false, inSync, master: undefined }, runner',
+        'returnTo, manual: false, inSync }',
+        'returnTo, manual: false, inSync, master: undefined }',
       ),
     ],
     story: 'promote-frees-nobody',

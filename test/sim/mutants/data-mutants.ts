@@ -288,15 +288,6 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     promise: { mustHold: 'somebody is master at the end' },
   },
   {
-    name: 'a rolling restart does not wait for a replica of Redis',
-    rule: 'D6',
-    edits: [
-      editorOf('services/elector/src/core/choice/restart-rules.ts')("commits === 'off' ||", ''),
-    ],
-    story: 'a-rolling-restart-waits-for-redis',
-    promise: { mustHold: 'r-a is master at the end' },
-  },
-  {
     name: 'the set of a service ends when the master lacks it',
     rule: 'D12',
     edits: [

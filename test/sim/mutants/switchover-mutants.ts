@@ -1,7 +1,10 @@
-// Mutants that break how a switchover is given up (M15).
+// Mutants that break how a switchover is given up (M15) or undone (M19).
 import { editorOf, type Mutant } from './mutant.ts';
 
 const preparation = editorOf('services/runner/src/core/service/preparation.ts');
+const trial = editorOf('services/elector/src/core/choice/switchover-trial.ts');
+const orders = editorOf('services/elector/src/core/mastership/order-verdicts.ts');
+const parts = editorOf('services/runner/src/core/runner-parts.ts');
 const planned = editorOf('services/elector/src/core/mastership/leader-switchover.ts');
 
 export const SWITCHOVER_MUTANTS: readonly Mutant[] = [
@@ -45,5 +48,40 @@ export const SWITCHOVER_MUTANTS: readonly Mutant[] = [
     edits: [planned(' || forced) return', ') return'), planned('forced ? undefined : ', '')],
     story: 'a-forced-switchover-is-not-given-up',
     promise: { mustHold: 'r-b is master at the end' },
+  },
+  {
+    name: 'a failed switchover stays',
+    rule: 'M19',
+    edits: [trial('RESTART_TIME: Duration = 5_000', 'RESTART_TIME: Duration = 500_000')],
+    story: 'a-failed-switchover-goes-back',
+    promise: { mustHold: 'r-c is master at the end' },
+  },
+  {
+    name: 'a forced switchover goes back',
+    rule: 'M19',
+    edits: [orders('forced ? undefined : hostToReturnTo(input)', 'hostToReturnTo(input)')],
+    story: 'a-forced-switchover-stays',
+    promise: { mustHold: 'at most 2 epochs' },
+  },
+  {
+    name: 'the role goes back and forth',
+    rule: 'M19',
+    edits: [trial('forced: false, returnTo: undefined', 'forced: false, returnTo: master')],
+    story: 'a-switchover-goes-back-only-once',
+    promise: { mustHold: 'at most 3 epochs' },
+  },
+  {
+    name: 'the trial of a new master never ends',
+    rule: 'M19',
+    edits: [trial('PROVEN_AFTER: Duration = 10_000', 'PROVEN_AFTER: Duration = 1_000_000')],
+    story: 'a-late-failure-undoes-no-switchover',
+    promise: { mustHold: 'at most 2 epochs' },
+  },
+  {
+    name: 'a host forgets the failure of its trial',
+    rule: 'M19',
+    edits: [parts('if (this.isOnTrial) this', 'if (this.isOnTrial && now < 0) this')],
+    story: 'a-host-remembers-its-failed-switchover',
+    promise: { mustHold: 'at most 3 epochs' },
   },
 ];

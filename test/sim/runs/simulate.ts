@@ -1,5 +1,6 @@
 // Runs one seed: a storm of faults on a cluster of production cores, with every promise checked all the time.
 // Afterwards the cluster must recover and then stay unchanged.
+
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { AdoptionChecker } from '../checkers/adoption-checker.ts';
 import { CalmChecker } from '../checkers/calm.ts';
@@ -16,6 +17,7 @@ import { ProxyRecovery } from '../checkers/proxy-recovery.ts';
 import { PublicRoleChecker } from '../checkers/public-role-checker.ts';
 import { checkRedisRecovery, checkTwoDatabases } from '../checkers/redis-recovery.ts';
 import { ScriptChecker } from '../checkers/script-checker.ts';
+import { SwitchbackChecker } from '../checkers/switchback-checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { type Observer, onlyOf } from '../cluster/observer.ts';
 import { Administrator } from '../faults/administrator.ts';
@@ -107,6 +109,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
     new CharterChecker(sim),
     new DurabilityChecker(sim),
     new ContainmentChecker(sim),
+    new SwitchbackChecker(sim),
     onlyOf(undefined, [masters, new ScriptChecker(sim), leases, adoptions, lone, proxies]),
     new PublicRoleChecker(sim),
     calm,

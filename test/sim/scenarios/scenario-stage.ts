@@ -1,5 +1,6 @@
 // Runs the cluster of one story with all checkers, and passes its events to the trace, the commands and the promises.
 // Time advances in small steps, so that a story can stop at any event.
+
 import { AdoptionChecker } from '../checkers/adoption-checker.ts';
 import { CalmChecker } from '../checkers/calm.ts';
 import { CharterChecker } from '../checkers/charter-checker.ts';
@@ -11,6 +12,7 @@ import { LeaseEndChecker } from '../checkers/lease-end-checker.ts';
 import { MasterChecker } from '../checkers/master-checker.ts';
 import { PublicRoleChecker } from '../checkers/public-role-checker.ts';
 import { ScriptChecker } from '../checkers/script-checker.ts';
+import { SwitchbackChecker } from '../checkers/switchback-checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { type Observer, onlyOf } from '../cluster/observer.ts';
 import type { Outcome } from '../hosts/orders-in-flight.ts';
@@ -65,6 +67,7 @@ export class ScenarioStage {
       this.charters,
       new DurabilityChecker(sim),
       new ContainmentChecker(sim),
+      new SwitchbackChecker(sim),
       onlyOf(undefined, [
         this.masters,
         new ScriptChecker(sim),

@@ -31,6 +31,7 @@ export const PROMISES = [
   'no host fails for a service without failover',
   'no restart next to old processes',
   'no application holds up a failover',
+  'only a switchover is undone, and only once',
   'two databases never block each other',
   'a lone failure is over in time',
   'what is READY takes over',

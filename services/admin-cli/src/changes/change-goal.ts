@@ -71,7 +71,13 @@ export function promoteChange(
       ? { word: runner, needs: '--accept-loss', advice, showsData: true }
       : undefined,
     goal(now) {
+      if (isGoingBack(now)) return undefined;
       if (now.master === runner) return settledMaster(now);
+      if (now.undone !== '')
+        throw refused(
+          now.undone,
+          `${settledMaster(now) ?? 'nobody is master'}: repair ${runner} before you try again`,
+        );
       if (now.target === runner) return undefined;
       if (now.target !== '') throw refused(`another command has requested ${now.target} as master`);
       const why =
@@ -81,6 +87,12 @@ export function promoteChange(
       throw refused(`${runner} did not become master: ${why}`);
     },
   };
+}
+
+/** M19: whether a service has failed on the new master, and the role is about to go back, or is on its way. */
+export function isGoingBack(now: Cluster): boolean {
+  if (now.undone !== '') return now.target !== '' || (now.master !== '' && !settledMaster(now));
+  return now.returnTo !== '' && outagesOf(runnerOf(now, now.master)).length > 0;
 }
 
 /**
@@ -358,6 +370,8 @@ export const NO_ACTIVITY = 'waiting for the runners';
  * "waiting: a may still be promoted".
  */
 export function activityOf(cluster: Cluster): string {
+  const stuck = cluster.verdict?.findings.find(({ code }) => code === 'stop-failed');
+  if (stuck !== undefined) return stuck.cause;
   const busy = connected(cluster).flatMap(({ name, services }) =>
     services.flatMap((service) => {
       if (service.action === 'before-demote')
@@ -367,6 +381,8 @@ export function activityOf(cluster: Cluster): string {
     }),
   );
   if (busy.length > 0) return busy.join(', ');
+  const [outage] = cluster.returnTo === '' ? [] : outagesOf(runnerOf(cluster, cluster.master));
+  if (outage !== undefined) return `${outage}: the role will go back to ${cluster.returnTo}`;
   if (cluster.leader === '') return 'there is no leader at the moment';
   const late = connected(cluster).filter((one) => one.maintenance !== cluster.maintenance);
   if (late.length > 0) return `waiting for ${late.map(({ name }) => name).join(', ')} to confirm`;

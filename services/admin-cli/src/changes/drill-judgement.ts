@@ -3,7 +3,7 @@ import { type Cluster, VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import { outageOf } from '@koi/lib/protocol/service-outage';
-import { runnerOf, settledMaster } from './change-goal.ts';
+import { isGoingBack, runnerOf, settledMaster } from './change-goal.ts';
 
 /** Returns the hosts that are meant to take over. */
 export function standbysOf({ runners, master }: Cluster): readonly Runner[] {
@@ -40,8 +40,10 @@ export function openCheckOn(cluster: Cluster, host: string): string | undefined 
  */
 export function outcomeOf(cluster: Cluster, host: string): string | undefined {
   const runner = runnerOf(cluster, host);
+  if (isGoingBack(cluster)) return undefined;
   if (cluster.master !== host) {
     if (cluster.target === host) return undefined;
+    if (cluster.undone !== '') return cluster.undone;
     const failure = runner?.services.find((one) => one.failure !== '');
     if (failure !== undefined) return `${failure.name}: ${failure.failure}`;
     return (

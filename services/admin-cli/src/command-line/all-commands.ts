@@ -207,8 +207,10 @@ function addChanges(program: AdminCommand): void {
     .option('--yes', 'do not ask for confirmation before losing data')
     .option(...GROUP)
     .details(`
-With --force, the switchover also continues if the master cannot stop a service.
-Without a watchdog or a fence hook, it may then be active on two hosts.
+If an application fails on the new master, the role goes back to the old one.
+With --force, it stays on the new master, and the switchover also continues if
+the old one cannot stop a service. Without a watchdog or a fence hook, that
+service may then be active on two hosts.
 If you name no runner, --accept-loss discards data only if there is no other
 way to elect a master. Exit code 75 means that the leader cannot decide yet, so
 try again.`)

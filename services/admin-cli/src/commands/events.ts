@@ -181,7 +181,7 @@ function phases(failover: Failover): Row[] {
   const except = leftOut.length === 0 ? '' : ` except ${leftOut.join(', ')}`;
   const all: readonly (readonly [string, Timestamp | undefined, string])[] = [
     planned
-      ? ['asked', detectedTime, 'requested by an administrator']
+      ? ['asked', detectedTime, cause || 'requested by an administrator']
       : ['detected', detectedTime, trouble],
     ['demoted', from === '' ? undefined : demotedTime, `all services on ${from} are demoted`],
     ['decided', decidedTime, `${to} is chosen`],

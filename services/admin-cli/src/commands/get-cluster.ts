@@ -1,13 +1,15 @@
 // `koi-admin get-cluster`, also called `status` and `tree`: shows the cluster. With --check it prints one line, with an
 // exit code for monitoring.
+
 import {
   GetClusterResponseSchema,
   type GetNodeResponse,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { type Cluster, type Elector, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
+import { newWarnings } from '@koi/lib/protocol/outage-warning';
 import { SYNC_CHECK } from '@koi/lib/protocol/service-health';
-import { verdictIn, wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
+import { wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { isWide, printPage } from '@koi/lib/terminal/answer';
 import {
   asClause,
@@ -21,7 +23,7 @@ import { line, type Page, section, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { LOST_FOR_GOOD } from '../electors/api-failure.ts';
 import { askCluster, showAnswer } from '../electors/ask-elector.ts';
-import { clusterPage, failoverObstacles, groupPrefix, groupsOf } from '../render/cluster-page.ts';
+import { clusterPage, failoverObstacles, groupsOf } from '../render/cluster-page.ts';
 import { electorRow, runnerRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
 import { blockedParts, takeoverClause } from '../render/verdict-lines.ts';
@@ -93,8 +95,9 @@ function checkLineOf(cluster: Cluster | undefined) {
   }
   if (state === VerdictState.DOWN) {
     const all = [
-      ...unwarnedOutages(cluster),
-      ...cluster.warnings,
+      ...verdict.outages,
+      ...(verdict.remedy ? [`remedy: ${verdict.remedy}`] : []),
+      ...newWarnings(cluster.warnings, verdict.findings),
       ...reasons.map((text) => `a failover is blocked: ${text}`),
     ];
     return { text: `DOWN: ${all.map(asClause).join('; ')}`, exit: EXIT.REFUSED };
@@ -115,15 +118,6 @@ function unsyncedClause(cluster: Cluster): string {
     .map(({ name }) => name);
   if (hosts.length === 0) return '';
   return `; warning: fsync is off on ${[...new Set(hosts)].join(', ')}, so a power cut can destroy data`;
-}
-
-/** Returns the outages of all groups that no warning mentions. Most outages are among the warnings, too. */
-function unwarnedOutages(cluster: Cluster): readonly string[] {
-  return groupsOf(cluster).flatMap(({ name }) =>
-    verdictIn(cluster, name)
-      .outages.filter((outage) => !cluster.warnings.some((text) => text.includes(outage)))
-      .map((outage) => `${groupPrefix(name)}${outage}`),
-  );
 }
 
 /** The output of `koi-admin get-node` and `status NODE`: an elector, a runner or both. */

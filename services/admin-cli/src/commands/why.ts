@@ -8,7 +8,7 @@ import { replicatedLines } from '../render/cluster-page.ts';
 import { formatTimeToSecond, trackRecordSpan } from '../render/format.ts';
 import { healthLines, suspensionLines } from '../render/health-page.ts';
 import { memoryLines, watchdogLines } from '../render/safeguard-lines.ts';
-import { verdictLines, warningLines } from '../render/verdict-lines.ts';
+import { showsWait, verdictLines, warningLines } from '../render/verdict-lines.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */
 export const run: Run<{ epoch?: bigint; group?: string }> = (session, [runner = ''], options) => {
@@ -48,10 +48,8 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
       (wide || leaseReserve.tight) &&
       span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
     response.advice !== '' && span(`advice: ${response.advice}`, 'warning'),
-    ...warningLines(response.warnings, verdict?.outages ?? []),
-    waiting !== '' &&
-      (past || !verdict?.reasons[0]?.endsWith(waiting)) &&
-      span(`waiting: ${waiting}`, 'warning'),
+    ...warningLines(response.warnings, verdict),
+    waiting !== '' && (past || !showsWait(verdict)) && span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),
     ...section(
       `if one thing fails now${wide ? ' (with the time until the promotion starts)' : ''}`,

@@ -8,7 +8,7 @@ import { line, type Page, type Span, span, tree } from '@koi/lib/terminal/page';
 import { formatAge, formatTimeToSecond } from './format.ts';
 import type { Detail } from './health-page.ts';
 import { electorLines, runnerRow } from './host-rows.ts';
-import { verdictLines, warningLines, worseGroupLine } from './verdict-lines.ts';
+import { showsWait, verdictLines, warningLines, worseGroupLine } from './verdict-lines.ts';
 
 /** Returns the text output of `get-cluster`: a title, and the whole cluster as the given elector sees it. */
 export function clusterPage(cluster: Cluster, elector: string, wide: boolean): Page {
@@ -48,8 +48,7 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
   const verdict = verdictIn(whole, group);
   const { master, epoch, maintenance, manual, target, warnings, waiting } = cluster;
   // The verdict already shows an indefinite wait as its cause. A timed wait needs its own line, to show the time.
-  const isCause = cluster.waitingFor === undefined && verdict.reasons[0]?.endsWith(waiting);
-  const showsWait = waiting !== '' && !isCause;
+  const isCause = cluster.waitingFor === undefined && showsWait(verdict);
   const name = master === '' ? span('nobody', 'bad') : span(master, 'good');
   return [
     line('master: ', name, epoch > 0n ? ` (epoch ${epoch})` : ''),
@@ -62,8 +61,8 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
       ),
     target !== '' && `target: ${target} will become master`,
     ...replicatedLines(cluster),
-    ...warningLines(group === '' ? warnings : [], verdict.outages),
-    showsWait && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
+    ...warningLines(group === '' ? warnings : [], whole.verdict),
+    waiting !== '' && !isCause && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
     ...verdictLines(
       verdict,
       failoverObstacles({ ...cluster, groups: [] }),

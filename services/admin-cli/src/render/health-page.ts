@@ -72,12 +72,15 @@ export function hasFailedCheck({ checks }: Service): boolean {
   return checks.some(({ result }) => result === CheckResult.FAILED);
 }
 
-function checkLine({ name, result, age, text }: Check, withAge: boolean): Span {
+function checkLine({ name, result, age, text, untried }: Check, withAge: boolean): Span {
   const hasFailed = result === CheckResult.FAILED;
   const when = withAge && age ? ` (tried ${formatAge(age)} ago)` : '';
   const why = text === '' ? '' : `: ${text}`;
-  const sentence = `check ${name} ${hasFailed ? 'has failed' : 'warns'}${when}${why}`;
-  return span(sentence, hasFailed ? 'bad' : 'warning');
+  const verb = hasFailed ? 'has failed' : 'warns';
+  return span(
+    `check ${name} ${untried ? 'is pending' : verb}${when}${why}`,
+    hasFailed && !untried ? 'bad' : 'warning',
+  );
 }
 
 function passedLines(checks: readonly Check[]): readonly Span[] {

@@ -80,7 +80,7 @@ export function runnerRow(runner: Runner, detail: Detail): Row {
   const withAges = wide || detail === 'usual';
   const { name, state, mode, priority, uptime, reportAge, epoch, released, services } = runner;
   const silent = state === RunnerState.DISCONNECTED;
-  const heard = reportAge ? `heard ${formatAge(reportAge)} ago` : 'never heard';
+  const heard = reportAge ? `heard ${formatAge(reportAge)} ago` : 'not heard by this elector';
   const replica = describeReadReplica(runner);
   return {
     cells: [

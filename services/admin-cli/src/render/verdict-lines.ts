@@ -1,7 +1,9 @@
 // Puts the elector's verdict into words.
+
 import { type Duration, durationMs } from '@bufbuild/protobuf/wkt';
 import { type Verdict, VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { describeEstimate } from '@koi/lib/base/time';
+import { newWarnings } from '@koi/lib/protocol/outage-warning';
 import { asClause } from '@koi/lib/terminal/command-failure';
 import { type Line, line, span } from '@koi/lib/terminal/page';
 
@@ -71,11 +73,16 @@ export function worseGroupLine(whole: Verdict, ungrouped: Verdict): Line | false
   return blockedLine(whole, `${meaning}; cause: ${reason}`);
 }
 
-/** Returns a line for each warning that does not just repeat one of the outages. */
-export function warningLines(warnings: readonly string[], outages: readonly string[]) {
-  return warnings
-    .filter((text) => !outages.some((outage) => text.endsWith(outage)))
-    .map((text) => span(`warning: ${text}`, 'warning'));
+/** Returns a line for each warning that the verdict does not have too. */
+export function warningLines(warnings: readonly string[], verdict: Verdict | undefined) {
+  return newWarnings(warnings, verdict?.findings).map((text) =>
+    span(`warning: ${text}`, 'warning'),
+  );
+}
+
+/** Whether the verdict's cause has the words of what the leader waits for. */
+export function showsWait(verdict: Verdict | undefined): boolean {
+  return verdict?.findings[0]?.code === 'no-master' && verdict.findings[0].host === '';
 }
 
 /** Returns the clause ", a takeover would take about …" for the longest of these times. Empty if one is unknown. */

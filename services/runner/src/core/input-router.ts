@@ -153,6 +153,7 @@ export class InputRouter {
     this.#parts.proxies = assignment.proxies;
     this.#parts.switchover = assignment.switchover;
     this.#parts.confirms = assignment.confirms === true;
+    this.#parts.isOnTrial = assignment.onTrial === true;
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
     if (supervision.renamedDatabases.hear(subscriber.bulletin, ownLease.unreleased))

@@ -50,6 +50,8 @@ export class RunnerParts {
   switchover: SwitchoverOrders | undefined;
   /** D14: from the last assignment. */
   confirms = false;
+  /** M19: from the last assignment. */
+  isOnTrial = false;
   /** When the services directory is read next, which starts a round of statuses. */
   roundAt: Instant;
 
@@ -147,6 +149,7 @@ export class RunnerParts {
     const { containment, heldFailures } = this.supervision;
     const isLeaseLost = this.ownLease.record.ended && this.ownLease.unreleased;
     for (const failure of failures) {
+      if (this.isOnTrial) this.checks.onFailedTrial(failure, now);
       const consequence = containment.contain(failure, isLeaseLost, now);
       if (consequence === 'contained') this.noteProblem(failure, now);
       if (consequence === 'host-fails' && !heldFailures.hold(failure, this.#role(now), now))

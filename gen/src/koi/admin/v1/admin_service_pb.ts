@@ -743,7 +743,7 @@ export type PromoteRunnerRequest = Message<"koi.admin.v1.PromoteRunnerRequest"> 
   /**
    * Whether to promote the runner even if it failed within `recovery.promotionHold`, would need longer than
    * `timing.takeoverLimit`, or would not serve the clients by its checks (all RUNNER_HELD), or a service of the master
-   * declines. No unsafe promotion can be forced.
+   * declines. No unsafe promotion can be forced. Without this, the role goes back if an application fails on the new master.
    *
    * @generated from field: bool force = 2;
    */

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/cluster.proto.
  */
 export const file_koi_cluster_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSLUAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiQKBWJ1aWxkGAsgASgLMhUua29pLmNsdXN0ZXIudjEuQnVpbGQiiwUKB0NsdXN0ZXISDAoEbmFtZRgBIAEoCRIQCghyZXZpc2lvbhgCIAEoBBIMCgR0ZXJtGAMgASgEEg4KBmxlYWRlchgEIAEoCRIOCgZtYXN0ZXIYBSABKAkSDQoFZXBvY2gYBiABKAQSEwoLbWFpbnRlbmFuY2UYByABKAgSDgoGbWFudWFsGAggASgIEg4KBnRhcmdldBgJIAEoCRIpCghlbGVjdG9ycxgKIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3ISJwoHcnVubmVycxgLIAMoCzIWLmtvaS5jbHVzdGVyLnYxLlJ1bm5lchIPCgd3YWl0aW5nGAwgASgJEi4KC3dhaXRpbmdfZm9yGA0gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2Jsb2NrZWQYDiADKAkSEAoId2FybmluZ3MYDyADKAkSJQoGZ3JvdXBzGBAgAygLMhUua29pLmNsdXN0ZXIudjEuR3JvdXASNQoKcmVwbGljYXRlZBgRIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEigKB3Jlc3RhcnQYEiABKAsyFy5rb2kuY2x1c3Rlci52MS5SZXN0YXJ0EisKCHRha2VvdmVyGBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXN1Y2Nlc3NvchgUIAEoCRIQCghnaXZlbl91cBgVIAEoCRIoCgd2ZXJkaWN0GBYgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdBIyChF1bmdyb3VwZWRfdmVyZGljdBgXIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3QiuAEKB1ZlcmRpY3QSKwoFc3RhdGUYASABKA4yHC5rb2kuY2x1c3Rlci52MS5WZXJkaWN0U3RhdGUSDgoGcmVhc29uGAIgASgJEg8KB291dGFnZXMYAyADKAkSLQoGaW1wYWN0GAQgASgOMh0ua29pLmNsdXN0ZXIudjEuVmVyZGljdEltcGFjdBIPCgdtZWFuaW5nGAUgASgJEg8KB3JlYXNvbnMYBiADKAkSDgoGcmVtZWR5GAcgASgJIqEBCgdSZXN0YXJ0Eg4KBm51bWJlchgBIAEoBBINCgVncm91cBgCIAEoCRIpCgRzdGVwGAMgASgOMhsua29pLmNsdXN0ZXIudjEuUmVzdGFydFN0ZXASDAoEbGVmdBgEIAMoCRIMCgRkb25lGAUgAygJEg8KB2ZhaWx1cmUYBiABKAkSDgoGc3luY2VkGAcgAygJEg8KB3Jldmlld3MYCCABKAgifgoRUmVwbGljYXRlZFNlcnZpY2USDwoHc2VydmljZRgBIAEoCRIPCgdpbl9zeW5jGAIgAygJEikKBXNpbmNlGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgR0ZXh0GAQgASgJEg4KBm51bWJlchgFIAEoBCKCAwoFR3JvdXASDAoEbmFtZRgBIAEoCRIOCgZtYXN0ZXIYAiABKAkSDQoFZXBvY2gYAyABKAQSDgoGbWFudWFsGAQgASgIEg4KBnRhcmdldBgFIAEoCRInCgdydW5uZXJzGAYgAygLMhYua29pLmNsdXN0ZXIudjEuUnVubmVyEg8KB3dhaXRpbmcYByABKAkSLgoLd2FpdGluZ19mb3IYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgJIAMoCRI1CgpyZXBsaWNhdGVkGAogAygLMiEua29pLmNsdXN0ZXIudjEuUmVwbGljYXRlZFNlcnZpY2USKwoIdGFrZW92ZXIYCyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJc3VjY2Vzc29yGAwgASgJEhAKCGdpdmVuX3VwGA0gASgJEigKB3ZlcmRpY3QYDiABKAsyFy5rb2kuY2x1c3Rlci52MS5WZXJkaWN0KpYBCgtFbGVjdG9yUm9sZRIcChhFTEVDVE9SX1JPTEVfVU5TUEVDSUZJRUQQABIZChVFTEVDVE9SX1JPTEVfRk9MTE9XRVIQARIaChZFTEVDVE9SX1JPTEVfQ0FORElEQVRFEAISGQoVRUxFQ1RPUl9ST0xFX0NMQUlNQU5UEAMSFwoTRUxFQ1RPUl9ST0xFX0xFQURFUhAEKpQBCgxWZXJkaWN0U3RhdGUSHQoZVkVSRElDVF9TVEFURV9VTlNQRUNJRklFRBAAEhcKE1ZFUkRJQ1RfU1RBVEVfUkVBRFkQARIZChVWRVJESUNUX1NUQVRFX0JMT0NLRUQQAhIWChJWRVJESUNUX1NUQVRFX0RPV04QAxIZChVWRVJESUNUX1NUQVRFX1VOS05PV04QBCqSAQoNVmVyZGljdEltcGFjdBIeChpWRVJESUNUX0lNUEFDVF9VTlNQRUNJRklFRBAAEiEKHVZFUkRJQ1RfSU1QQUNUX1JJU0tZX0ZBSUxPVkVSEAESHgoaVkVSRElDVF9JTVBBQ1RfTk9fRkFJTE9WRVIQAhIeChpWRVJESUNUX0lNUEFDVF9OT1RfU0VSVklORxADKr8BCgtSZXN0YXJ0U3RlcBIcChhSRVNUQVJUX1NURVBfVU5TUEVDSUZJRUQQABIWChJSRVNUQVJUX1NURVBfQkVHSU4QARIbChdSRVNUQVJUX1NURVBfU1dJVENIT1ZFUhACEhUKEVJFU1RBUlRfU1RFUF9TVE9QEAMSFgoSUkVTVEFSVF9TVEVQX1NUQVJUEAQSFwoTUkVTVEFSVF9TVEVQX1JFVklFVxAFEhUKEVJFU1RBUlRfU1RFUF9PVkVSEAZiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSLUAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiQKBWJ1aWxkGAsgASgLMhUua29pLmNsdXN0ZXIudjEuQnVpbGQirgUKB0NsdXN0ZXISDAoEbmFtZRgBIAEoCRIQCghyZXZpc2lvbhgCIAEoBBIMCgR0ZXJtGAMgASgEEg4KBmxlYWRlchgEIAEoCRIOCgZtYXN0ZXIYBSABKAkSDQoFZXBvY2gYBiABKAQSEwoLbWFpbnRlbmFuY2UYByABKAgSDgoGbWFudWFsGAggASgIEg4KBnRhcmdldBgJIAEoCRIpCghlbGVjdG9ycxgKIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3ISJwoHcnVubmVycxgLIAMoCzIWLmtvaS5jbHVzdGVyLnYxLlJ1bm5lchIPCgd3YWl0aW5nGAwgASgJEi4KC3dhaXRpbmdfZm9yGA0gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2Jsb2NrZWQYDiADKAkSEAoId2FybmluZ3MYDyADKAkSJQoGZ3JvdXBzGBAgAygLMhUua29pLmNsdXN0ZXIudjEuR3JvdXASNQoKcmVwbGljYXRlZBgRIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEigKB3Jlc3RhcnQYEiABKAsyFy5rb2kuY2x1c3Rlci52MS5SZXN0YXJ0EisKCHRha2VvdmVyGBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXN1Y2Nlc3NvchgUIAEoCRIQCghnaXZlbl91cBgVIAEoCRIoCgd2ZXJkaWN0GBYgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdBIyChF1bmdyb3VwZWRfdmVyZGljdBgXIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3QSEQoJcmV0dXJuX3RvGBggASgJEg4KBnVuZG9uZRgZIAEoCSLiAQoHVmVyZGljdBIrCgVzdGF0ZRgBIAEoDjIcLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3RTdGF0ZRIOCgZyZWFzb24YAiABKAkSDwoHb3V0YWdlcxgDIAMoCRItCgZpbXBhY3QYBCABKA4yHS5rb2kuY2x1c3Rlci52MS5WZXJkaWN0SW1wYWN0Eg8KB21lYW5pbmcYBSABKAkSDwoHcmVhc29ucxgGIAMoCRIOCgZyZW1lZHkYByABKAkSKAoIZmluZGluZ3MYCCADKAsyFi5rb2kuY2x1c3Rlci52MS5SZWFzb24i7gEKBlJlYXNvbhIMCgRjb2RlGAEgASgJEgwKBGhvc3QYAiABKAkSDwoHc2VydmljZRgDIAEoCRINCgVjaGVjaxgEIAEoCRINCgVncm91cBgFIAEoCRItCgZpbXBhY3QYBiABKA4yHS5rb2kuY2x1c3Rlci52MS5WZXJkaWN0SW1wYWN0Eg0KBWNhdXNlGAcgASgJEg4KBnJlbWVkeRgIIAEoCRIPCgdkZXRhaWxzGAkgAygJEg8KB3BsYW5uZWQYCiABKAgSKQoFc2luY2UYCyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIqEBCgdSZXN0YXJ0Eg4KBm51bWJlchgBIAEoBBINCgVncm91cBgCIAEoCRIpCgRzdGVwGAMgASgOMhsua29pLmNsdXN0ZXIudjEuUmVzdGFydFN0ZXASDAoEbGVmdBgEIAMoCRIMCgRkb25lGAUgAygJEg8KB2ZhaWx1cmUYBiABKAkSDgoGc3luY2VkGAcgAygJEg8KB3Jldmlld3MYCCABKAgifgoRUmVwbGljYXRlZFNlcnZpY2USDwoHc2VydmljZRgBIAEoCRIPCgdpbl9zeW5jGAIgAygJEikKBXNpbmNlGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgR0ZXh0GAQgASgJEg4KBm51bWJlchgFIAEoBCKlAwoFR3JvdXASDAoEbmFtZRgBIAEoCRIOCgZtYXN0ZXIYAiABKAkSDQoFZXBvY2gYAyABKAQSDgoGbWFudWFsGAQgASgIEg4KBnRhcmdldBgFIAEoCRInCgdydW5uZXJzGAYgAygLMhYua29pLmNsdXN0ZXIudjEuUnVubmVyEg8KB3dhaXRpbmcYByABKAkSLgoLd2FpdGluZ19mb3IYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgJIAMoCRI1CgpyZXBsaWNhdGVkGAogAygLMiEua29pLmNsdXN0ZXIudjEuUmVwbGljYXRlZFNlcnZpY2USKwoIdGFrZW92ZXIYCyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJc3VjY2Vzc29yGAwgASgJEhAKCGdpdmVuX3VwGA0gASgJEigKB3ZlcmRpY3QYDiABKAsyFy5rb2kuY2x1c3Rlci52MS5WZXJkaWN0EhEKCXJldHVybl90bxgPIAEoCRIOCgZ1bmRvbmUYECABKAkqlgEKC0VsZWN0b3JSb2xlEhwKGEVMRUNUT1JfUk9MRV9VTlNQRUNJRklFRBAAEhkKFUVMRUNUT1JfUk9MRV9GT0xMT1dFUhABEhoKFkVMRUNUT1JfUk9MRV9DQU5ESURBVEUQAhIZChVFTEVDVE9SX1JPTEVfQ0xBSU1BTlQQAxIXChNFTEVDVE9SX1JPTEVfTEVBREVSEAQqlAEKDFZlcmRpY3RTdGF0ZRIdChlWRVJESUNUX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTVkVSRElDVF9TVEFURV9SRUFEWRABEhkKFVZFUkRJQ1RfU1RBVEVfQkxPQ0tFRBACEhYKElZFUkRJQ1RfU1RBVEVfRE9XThADEhkKFVZFUkRJQ1RfU1RBVEVfVU5LTk9XThAEKpIBCg1WZXJkaWN0SW1wYWN0Eh4KGlZFUkRJQ1RfSU1QQUNUX1VOU1BFQ0lGSUVEEAASIQodVkVSRElDVF9JTVBBQ1RfUklTS1lfRkFJTE9WRVIQARIeChpWRVJESUNUX0lNUEFDVF9OT19GQUlMT1ZFUhACEh4KGlZFUkRJQ1RfSU1QQUNUX05PVF9TRVJWSU5HEAMqvwEKC1Jlc3RhcnRTdGVwEhwKGFJFU1RBUlRfU1RFUF9VTlNQRUNJRklFRBAAEhYKElJFU1RBUlRfU1RFUF9CRUdJThABEhsKF1JFU1RBUlRfU1RFUF9TV0lUQ0hPVkVSEAISFQoRUkVTVEFSVF9TVEVQX1NUT1AQAxIWChJSRVNUQVJUX1NURVBfU1RBUlQQBBIXChNSRVNUQVJUX1NURVBfUkVWSUVXEAUSFQoRUkVTVEFSVF9TVEVQX09WRVIQBmIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
 
 /**
  * An elector as the answering elector sees it.
@@ -282,6 +282,21 @@ export type Cluster = Message<"koi.cluster.v1.Cluster"> & {
    * @generated from field: koi.cluster.v1.Verdict ungrouped_verdict = 23;
    */
   ungroupedVerdict?: Verdict | undefined;
+
+  /**
+   * During a switchover and just after it: the host that gets the role back if a service fails on the new master. Empty: none.
+   *
+   * @generated from field: string return_to = 24;
+   */
+  returnTo: string;
+
+  /**
+   * Why koi is undoing the last switchover, or has undone it, as a sentence. Empty: it has not, or another order or a failover
+   * has followed.
+   *
+   * @generated from field: string undone = 25;
+   */
+  undone: string;
 };
 
 /**
@@ -345,6 +360,14 @@ export type Verdict = Message<"koi.cluster.v1.Verdict"> & {
    * @generated from field: string remedy = 7;
    */
   remedy: string;
+
+  /**
+   * Everything that is wrong, each cause once: first the outages, then what speaks against a failover. The sentences above are
+   * made from these.
+   *
+   * @generated from field: repeated koi.cluster.v1.Reason findings = 8;
+   */
+  findings: Reason[];
 };
 
 /**
@@ -353,6 +376,97 @@ export type Verdict = Message<"koi.cluster.v1.Verdict"> & {
  */
 export const VerdictSchema: GenMessage<Verdict> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_cluster, 2);
+
+/**
+ * One cause that keeps the verdict from READY.
+ *
+ * @generated from message koi.cluster.v1.Reason
+ */
+export type Reason = Message<"koi.cluster.v1.Reason"> & {
+  /**
+   * The kind of cause, lower-case with hyphens: "not-responding", "check-failed", "check-unknown". A later release may add codes.
+   *
+   * @generated from field: string code = 1;
+   */
+  code: string;
+
+  /**
+   * The host on which the cause lies. Empty: no single one.
+   *
+   * @generated from field: string host = 2;
+   */
+  host: string;
+
+  /**
+   * The service. Empty: no single one.
+   *
+   * @generated from field: string service = 3;
+   */
+  service: string;
+
+  /**
+   * The check that has failed, or has no result. Empty: none.
+   *
+   * @generated from field: string check = 4;
+   */
+  check: string;
+
+  /**
+   * The group of services. Empty: the services in no group, or the verdict is about one group only.
+   *
+   * @generated from field: string group = 5;
+   */
+  group: string;
+
+  /**
+   * What it means for the users.
+   *
+   * @generated from field: koi.cluster.v1.VerdictImpact impact = 6;
+   */
+  impact: VerdictImpact;
+
+  /**
+   * What is wrong, as a short sentence.
+   *
+   * @generated from field: string cause = 7;
+   */
+  cause: string;
+
+  /**
+   * What to do. Empty if the cause or its details say so, or if there is nothing to do but wait.
+   *
+   * @generated from field: string remedy = 8;
+   */
+  remedy: string;
+
+  /**
+   * The same in full, with a sentence for each consequence. Show either these or `cause`.
+   *
+   * @generated from field: repeated string details = 9;
+   */
+  details: string[];
+
+  /**
+   * Whether an administrator has brought it about on purpose.
+   *
+   * @generated from field: bool planned = 10;
+   */
+  planned: boolean;
+
+  /**
+   * Since when it has applied. Absent: the timeline does not show that.
+   *
+   * @generated from field: google.protobuf.Timestamp since = 11;
+   */
+  since?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Reason.
+ * Use `create(ReasonSchema)` to create a new message.
+ */
+export const ReasonSchema: GenMessage<Reason> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_cluster, 3);
 
 /**
  * A restart of the services of one host after the other. The leader carries it out, and the next leader continues it.
@@ -422,7 +536,7 @@ export type Restart = Message<"koi.cluster.v1.Restart"> & {
  * Use `create(RestartSchema)` to create a new message.
  */
 export const RestartSchema: GenMessage<Restart> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 3);
+  messageDesc(file_koi_cluster_v1_cluster, 4);
 
 /**
  * A service that replicates its data, and the hosts that together have every confirmed commit.
@@ -471,7 +585,7 @@ export type ReplicatedService = Message<"koi.cluster.v1.ReplicatedService"> & {
  * Use `create(ReplicatedServiceSchema)` to create a new message.
  */
 export const ReplicatedServiceSchema: GenMessage<ReplicatedService> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 4);
+  messageDesc(file_koi_cluster_v1_cluster, 5);
 
 /**
  * One group of services: each field as in Cluster.
@@ -576,6 +690,20 @@ export type Group = Message<"koi.cluster.v1.Group"> & {
    * @generated from field: koi.cluster.v1.Verdict verdict = 14;
    */
   verdict?: Verdict | undefined;
+
+  /**
+   * As in Cluster.
+   *
+   * @generated from field: string return_to = 15;
+   */
+  returnTo: string;
+
+  /**
+   * As in Cluster.
+   *
+   * @generated from field: string undone = 16;
+   */
+  undone: string;
 };
 
 /**
@@ -583,7 +711,7 @@ export type Group = Message<"koi.cluster.v1.Group"> & {
  * Use `create(GroupSchema)` to create a new message.
  */
 export const GroupSchema: GenMessage<Group> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_cluster, 5);
+  messageDesc(file_koi_cluster_v1_cluster, 6);
 
 /**
  * The present role of an elector.

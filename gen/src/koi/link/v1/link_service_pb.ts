@@ -12,7 +12,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/link/v1/link_service.proto.
  */
 export const file_koi_link_v1_link_service: GenFile = /*@__PURE__*/
-  fileDesc("Ch5rb2kvbGluay92MS9saW5rX3NlcnZpY2UucHJvdG8SC2tvaS5saW5rLnYxIh4KC0VjaG9SZXF1ZXN0Eg8KB3BhZGRpbmcYASABKAwiHwoMRWNob1Jlc3BvbnNlEg8KB3BhZGRpbmcYASABKAwiRgoJTGlua0ZhdWx0Eg8KB2VsZWN0b3IYASABKAkSKAoEa2luZBgCIAEoDjIaLmtvaS5saW5rLnYxLkxpbmtGYXVsdEtpbmQqhgEKDUxpbmtGYXVsdEtpbmQSHwobTElOS19GQVVMVF9LSU5EX1VOU1BFQ0lGSUVEEAASFwoTTElOS19GQVVMVF9LSU5EX0NVVBABEhsKF0xJTktfRkFVTFRfS0lORF9TVEFMTEVEEAISHgoaTElOS19GQVVMVF9LSU5EX1NNQUxMX09OTFkQAzJKCgtMaW5rU2VydmljZRI7CgRFY2hvEhgua29pLmxpbmsudjEuRWNob1JlcXVlc3QaGS5rb2kubGluay52MS5FY2hvUmVzcG9uc2ViBnByb3RvMw");
+  fileDesc("Ch5rb2kvbGluay92MS9saW5rX3NlcnZpY2UucHJvdG8SC2tvaS5saW5rLnYxIh4KC0VjaG9SZXF1ZXN0Eg8KB3BhZGRpbmcYASABKAwiHwoMRWNob1Jlc3BvbnNlEg8KB3BhZGRpbmcYASABKAwiRgoJTGlua0ZhdWx0Eg8KB2VsZWN0b3IYASABKAkSKAoEa2luZBgCIAEoDjIaLmtvaS5saW5rLnYxLkxpbmtGYXVsdEtpbmQqpAEKDUxpbmtGYXVsdEtpbmQSHwobTElOS19GQVVMVF9LSU5EX1VOU1BFQ0lGSUVEEAASFwoTTElOS19GQVVMVF9LSU5EX0NVVBABEhsKF0xJTktfRkFVTFRfS0lORF9TVEFMTEVEEAISHgoaTElOS19GQVVMVF9LSU5EX1NNQUxMX09OTFkQAxIcChhMSU5LX0ZBVUxUX0tJTkRfVU5URVNURUQQBDJKCgtMaW5rU2VydmljZRI7CgRFY2hvEhgua29pLmxpbmsudjEuRWNob1JlcXVlc3QaGS5rb2kubGluay52MS5FY2hvUmVzcG9uc2ViBnByb3RvMw");
 
 /**
  * Asks for an echo.
@@ -117,6 +117,13 @@ export const LinkFaultKind = {
    * @generated from enum value: LINK_FAULT_KIND_SMALL_ONLY = 3;
    */
   SMALL_ONLY: 3,
+
+  /**
+   * No test has passed since the daemon started, and none of the other faults is proven yet.
+   *
+   * @generated from enum value: LINK_FAULT_KIND_UNTESTED = 4;
+   */
+  UNTESTED: 4,
 } as const;
 
 /**

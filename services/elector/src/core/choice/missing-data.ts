@@ -33,6 +33,7 @@ export function adviceOnMissingData(
     adviceInUpgrade(set.service, awaited, input) ??
     adviceAfterRemoval(set.service, awaited, input) ??
     describeStart(set.service, awaited, input) ??
+    describeLateAnswers(set.service, awaited, input) ??
     describeMissing(set, awaited, atRisk, input)
   );
 }
@@ -53,6 +54,21 @@ function describeStart(service: string, awaited: readonly string[], input: RuleI
     isHeard(name, input) && serviceOf(input.roster.get(name), service)?.state === 'starting';
   if (!awaited.every(isStarting)) return undefined;
   return `${service} is waiting for ${awaited.join(' and ')}, where the server is still starting`;
+}
+
+/**
+ * Describes the wait for hosts whose service runs, and has not answered the request to seal yet. A slow disk can delay
+ * that for long, and the answer may end the wait without any loss.
+ */
+function describeLateAnswers(service: string, awaited: readonly string[], input: SealInput) {
+  const late = awaited.filter((name) => {
+    const found = serviceOf(input.roster.get(name), service);
+    const isWorking = isHeard(name, input) && found?.state === 'started' && found.failure === '';
+    return isWorking && !isEmpty(found) && found.replication?.sealed !== input.seal.number;
+  });
+  if (late.length === 0) return undefined;
+  const hosts = late.join(' and ');
+  return `${service} is waiting to hear what is on disk on ${hosts}, which takes a while if the disk is slow`;
 }
 
 /**

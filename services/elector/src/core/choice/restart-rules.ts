@@ -207,7 +207,7 @@ export function servicesInSyncOn(host: string, scope: Scope): readonly string[] 
       .filter(({ members }) => members.includes(host))
       .filter(
         ({ service, number, commits }) =>
-          // If commits wait for nobody, as with Redis, the master has nothing to put in force.
+          // If commits wait for nobody, as with copied files, the master need not report a set as in force.
           commits === 'off' ||
           services.find(({ name }) => name === service)?.replication?.inForce === number,
       )

@@ -1,5 +1,6 @@
 // Chooses the master: among the runners that `eligibility.ts` does not reject, the one that an administrator wants, or
 // else the best by `preferences.ts`.
+
 import type { Duration } from '@koi/lib/base/time';
 import type { Rejection } from '../facts/charter.ts';
 import type { ChoiceRule } from '../facts/rule-names.ts';
@@ -11,6 +12,7 @@ import { type ReportedEntry, uptimeNow } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { lastMasterOf, missedServices } from './service-differences.ts';
 import { slownessOf } from './successor-time.ts';
+import { undoneSwitchoverReason } from './switchover-trial.ts';
 
 /** The chosen runner with the reason, and why the others were rejected. */
 export interface Chosen {
@@ -58,7 +60,9 @@ export function choose(input: RuleInput): Choice {
   const candidates = electable(input);
   const target = candidates.find((entry) => entry.name === charter.target);
   if (target !== undefined) {
-    return { chosen: target, rule: 'target', reason: 'an administrator requested it', rejections };
+    const isReturn = undoneSwitchoverReason(charter.decisions) !== undefined;
+    const reason = isReturn ? 'it served before the switchover' : 'an administrator requested it';
+    return { chosen: target, rule: 'target', reason, rejections };
   }
   const { preferred, held } = withoutDrawbacks(candidates, input.options.promotionHold);
   const best = prefer(preferred);

@@ -51,6 +51,8 @@ export interface Decision {
   readonly lostLease?: LostLease;
   /** For `in-sync`: the service whose hosts have changed. */
   readonly service?: string;
+  /** For `unprotected`: what that means for the users. */
+  readonly impact?: string;
 }
 
 /** The state of one group of services: its master, its epoch, and what administrators want. */
@@ -63,6 +65,8 @@ export interface Role {
   readonly target: string | undefined;
   /** M15: whether the switchover to the target is never given up for being slow. It is set with each new target. */
   readonly forced: boolean;
+  /** M19: the host that served before the last switchover, as long as koi may go back to it. */
+  readonly returnTo?: string | undefined;
   /** The master. It stays here until it is released or counted out, whatever administrators want. */
   readonly master: string | undefined;
   /** The session for which the epoch was committed (M7). */
@@ -163,8 +167,11 @@ export const DECISIONS_MAX = 200;
 /** How many changes the timeline keeps. They are counted apart, so that many changes never push out a decision. */
 export const CHANGES_MAX = 200;
 
-/** The longest text of an event in UTF-8 bytes, including its rejections. */
-export const DECISION_BYTES_MAX = 400;
+/** The longest text of an event in UTF-8 bytes. It has room for a script's error and a remedy. */
+export const DECISION_BYTES_MAX = 1_000;
+
+/** An event keeps as many rejections as fit into this many bytes, together with its text. */
+export const WITH_REJECTIONS_BYTES_MAX = 400;
 
 /**
  * Returns a runner's counter, or 0 if it has none. This is safe for names of built-in properties, such as
@@ -219,6 +226,7 @@ export function foundingRole(): Role {
     manual: false,
     target: undefined,
     forced: false,
+    returnTo: undefined,
     master: undefined,
     masterSession: undefined,
     masterBoot: undefined,

@@ -48,6 +48,7 @@ export interface ProtectionChange {
   readonly group?: string | undefined;
   readonly rule: ChangeRule;
   readonly text: string;
+  readonly impact?: string | undefined;
   /** The number of the group's last event of the same topic. 0: there is none. */
   readonly follows: number;
 }

@@ -126,7 +126,8 @@ const GIVING_UP = ['target-lost', 'switchover-declined'] as const;
 type GivingUpRule = (typeof GIVING_UP)[number];
 export const GIVING_UP_RULES: readonly EventRule[] = GIVING_UP;
 
-type DecisionRule = ChoiceRule | OrderRule | EndingRule | GivingUpRule | 'leader' | 'accept-loss';
+type DecisionRule =
+  ChoiceRule | OrderRule | EndingRule | GivingUpRule | 'leader' | 'accept-loss' | 'switchback';
 
 export type EventRule = DecisionRule | ChangeRule | UnknownRule;
 

@@ -14,6 +14,7 @@ import type { ServiceView } from '@koi/lib/protocol/service-view';
 import type { Impact } from '@koi/lib/protocol/verdict-impact';
 import type { Charter, Decision, Rejection, Restart, Version } from './charter.ts';
 import type { ListedElector } from './options.ts';
+import type { Reason, ShownReason } from './reason.ts';
 import type { EventRule, WaitRule } from './rule-names.ts';
 
 export type ElectorRole = 'unknown' | 'follower' | 'candidate' | 'claimant' | 'leader';
@@ -75,7 +76,15 @@ export interface Waiting {
 /** The fields that are shown exactly as the charter has them. */
 type CharterView = Pick<
   Charter,
-  'revision' | 'master' | 'epoch' | 'maintenance' | 'manual' | 'target' | 'decisions' | 'reports'
+  | 'revision'
+  | 'master'
+  | 'epoch'
+  | 'maintenance'
+  | 'manual'
+  | 'target'
+  | 'returnTo'
+  | 'decisions'
+  | 'reports'
 >;
 
 /** A service that replicates its data, and the hosts that together have every confirmed commit. */
@@ -89,16 +98,6 @@ export interface ReplicatedService {
   readonly text: string;
 }
 
-/** The most important reason why there would be no automatic failover. */
-export interface MainReason {
-  /** One short sentence. */
-  readonly text: string;
-  /** Whether an administrator's order is the cause. */
-  readonly planned: boolean;
-  /** What to do, unless the reason's details say so. */
-  readonly remedy?: string | undefined;
-}
-
 /** From best to worst: see `VerdictState` in cluster.proto. */
 export const VERDICT_STATES = ['ready', 'blocked', 'down', 'unknown'] as const;
 
@@ -108,6 +107,8 @@ export interface Verdict {
   readonly reason: string;
   /** What is down, one sentence each. */
   readonly outages: readonly string[];
+  /** Everything that is wrong, each cause once: first the outages, then what speaks against a failover. */
+  readonly findings: readonly ShownReason[];
   /** These are only for `blocked`, and the remedy also for `down`: see `Verdict` in cluster.proto. */
   readonly impact?: Impact;
   readonly meaning?: string;
@@ -127,20 +128,17 @@ export interface ClusterView extends CharterView {
   /** A sentence that says what the leader waits for before it can choose a master. Empty if it waits for nothing. */
   readonly waiting: string;
   readonly waitingFor: Duration | undefined;
-  /**
-   * Why there would be no automatic failover if the master's host died now, one sentence for each reason. Empty if
-   * there would be one.
-   */
+  /** Why there would be no automatic failover if the master's host died now, the worst reason first. */
+  readonly reasons: readonly Reason[];
+  /** Their sentences, each once. */
   readonly blocked: readonly string[];
-  /** The most important of these reasons. Absent if there is none. */
-  readonly mainReason?: MainReason;
-  /** What the worst of them means for the users. Absent if there is none. */
-  readonly impact?: Impact;
   /** The runner that would take over, and about how long that would take. Absent if anything blocks it. */
   readonly successor?: string | undefined;
   readonly takeover?: Duration | undefined;
   /** Why the last switchover was given up. Absent: it was not. */
   readonly givenUp?: string | undefined;
+  /** M19: why koi has undone the last switchover. Absent: it has not. */
+  readonly undone?: string | undefined;
   /** What an administrator should put right on the hosts, one sentence each. Absent: nothing. */
   readonly warnings?: readonly string[];
   /** Sorted by the runners' wall clocks, the oldest first. */

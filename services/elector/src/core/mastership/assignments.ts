@@ -1,5 +1,6 @@
 // Writes the assignments that tell each runner what to do: its target state, its lease, which epoch to release, and
 // maintenance. They follow from the committed charter alone (C1, M1, M2, M7, M8).
+
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Instant } from '@koi/lib/base/time';
 import type { Assignment, Lease, Report, RunnerState, Target } from '@koi/lib/protocol/report';
@@ -9,6 +10,7 @@ import { resumableFrom } from '../choice/resumption.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { SealRequest } from '../choice/seal-request.ts';
 import { describeArrival } from '../choice/service-homes.ts';
+import { isOnTrial, undoneSwitchoverReason } from '../choice/switchover-trial.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
 import { leaseFor } from '../facts/lease-lengths.ts';
 import { LED_HEARTBEATS } from '../leadership/peers.ts';
@@ -190,6 +192,7 @@ export class Assignments {
       ...(holds && switchover && { switchover }),
       resumableFrom: resumableFrom(entry, input),
       confirms: confirmsCommits(entry, input) || undefined,
+      onTrial: (holds && isOnTrial(charter)) || undefined,
       reason: reason ?? describeStay(entry.name, charter, holds, stopped),
     };
   }
@@ -203,6 +206,8 @@ export class Assignments {
     if (committed.manual) return 'an administrator demoted it';
     if (committed.stopped.includes(holder)) return 'an administrator stopped it';
     if (committed.target !== undefined && committed.target !== holder) {
+      if (undoneSwitchoverReason(committed.decisions))
+        return `the role goes back to ${committed.target}`;
       return `an administrator requested ${committed.target} as master`;
     }
     // M8: during maintenance no report makes a master step down.

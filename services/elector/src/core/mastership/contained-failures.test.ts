@@ -61,7 +61,7 @@ test('F4: a contained service is not the cause of the failure of its host', (t) 
     services: [{ ...DOWN, failure: 'status 1' }, serviceReportOf('db', { failure: 'no disk' })],
   } as const;
   const cluster = new RunningCluster({ ...hosts(SHOP), s: failed });
-  t.is(cluster.view.mainReason?.text, 'db has failed on s: no disk');
+  t.is(cluster.view.reasons[0]?.cause, 'db has failed on s: no disk');
   t.is(cluster.view.runners[1]?.rejected, 'failed: db: no disk');
   cluster.run(100, { r: failed });
   t.is(cluster.driver.assigned('r')?.reason, 'db failed: no disk');

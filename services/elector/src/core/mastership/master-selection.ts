@@ -1,5 +1,6 @@
 // Decides who is master of one group of services. A master is replaced only after it was released or counted out, and
-// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, S2, L3).
+// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, M19, S2, L3).
+
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import { describeChoice, withAuthor } from '../choice/choice-text.ts';
@@ -31,6 +32,7 @@ import {
   withAllSets,
 } from '../choice/sealed-data.ts';
 import { mayStayInNewEpoch, setsAfterStay } from '../choice/stuck-master.ts';
+import { SwitchoverTrial } from '../choice/switchover-trial.ts';
 import { isVacant } from '../choice/vacant-role.ts';
 import { type Charter, newestEpoch, promotionEpoch } from '../facts/charter.ts';
 import type { EndingRule } from '../facts/rule-names.ts';
@@ -51,6 +53,8 @@ interface Collaborators {
   readonly seal: SealRequest;
 }
 
+const NO_SWITCHOVER = { target: undefined, returnTo: undefined };
+
 export class MasterSelection {
   readonly #dependencies: MastershipDependencies;
   readonly #replication: CharterBook;
@@ -61,6 +65,7 @@ export class MasterSelection {
   readonly #question: DataQuestion;
   readonly #seal: SealRequest;
   readonly #declines = new RepeatedDeclines();
+  readonly #trial = new SwitchoverTrial();
   /** Whether the charter that this leader inherited knew runners. A first start waits for them. */
   readonly #knewRunners: boolean;
   /** The number of decisions about the master that wait for their commit. Meanwhile nothing else is decided. */
@@ -91,6 +96,7 @@ export class MasterSelection {
 
   /** Makes the decision that is due. Returns what the leader waits for; undefined if nothing, or only a commit. */
   decide(now: Instant): Waiting | undefined {
+    this.#reviewTrial(now);
     const { draft } = this.#replication;
     this.#startedAt = Math.min(this.#startedAt, now);
     if (draft.maintenance) {
@@ -138,6 +144,13 @@ export class MasterSelection {
     return { ...input, resting: this.#declines.resting(input) };
   }
 
+  /** M19: ends the trial of a new master, and undoes its switchover if that has failed. */
+  #reviewTrial(now: Instant): void {
+    const end = this.#trial.review(this.ruleInput(now));
+    if (end?.note !== undefined) this.#commit(end.change, end.note, now);
+    else if (end !== undefined) this.#dependencies.timeline.propose(end.change, undefined, now);
+  }
+
   /** M5: cancels a switchover whose target can no longer be master. */
   #dropLostTarget(now: Instant): void {
     const { target, master } = this.#replication.draft;
@@ -148,7 +161,7 @@ export class MasterSelection {
     // While the old master is still stepping down, the target may recover.
     if (master !== undefined && !this.#isReleased(master) && now < this.#targetGivenUpAt) return;
     const text = `${target} is no longer the requested master: ${reason}`;
-    this.#commit({ target: undefined }, { subject: target, rule: 'target-lost', text }, now);
+    this.#commit(NO_SWITCHOVER, { subject: target, rule: 'target-lost', text }, now);
   }
 
   /** M15: cancels a switchover that the master has declined. */
@@ -157,11 +170,7 @@ export class MasterSelection {
     if (target === undefined) return;
     const text = this.#assignments.switchover.reasonToGiveUp(this.ruleInput(now));
     if (text === undefined) return;
-    this.#commit(
-      { target: undefined },
-      { subject: target, rule: 'switchover-declined', text },
-      now,
-    );
+    this.#commit(NO_SWITCHOVER, { subject: target, rule: 'switchover-declined', text }, now);
   }
 
   get #targetGivenUpAt(): Instant {
@@ -307,6 +316,7 @@ export class MasterSelection {
         epoch,
         promotedIn: isResumed ? promotionEpoch(draft) : undefined,
         target: undefined,
+        returnTo: choice.rule === 'target' ? draft.returnTo : undefined,
         // M8: a new master is not in maintenance, so it has no end to acknowledge.
         maintenanceAcknowledged: draft.maintenanceChange,
         inSync: isResumed ? setsAfterResumption(draft) : setsAfterElection(chosen.name, input),
@@ -369,6 +379,7 @@ export class MasterSelection {
       targetAwaitedUntil(options, startedAt),
       this.#targetGivenUpAt,
       ...this.#declines.deadlines(),
+      ...this.#trial.deadlines(),
     ];
   }
 }

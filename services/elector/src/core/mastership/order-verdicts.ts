@@ -1,4 +1,5 @@
 // Judges an administrator's order: it is refused, is in force already, or changes the charter.
+
 import { unreachable } from '@koi/lib/base/assert';
 import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { servesAsMaster } from '@koi/lib/protocol/report';
@@ -16,6 +17,7 @@ import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { serviceNames } from '../choice/service-restart.ts';
 import { lossOfStepDown } from '../choice/step-down-loss.ts';
 import { objectionTo } from '../choice/successor-objection.ts';
+import { hostToReturnTo } from '../choice/switchover-trial.ts';
 import {
   type Charter,
   commandFor,
@@ -124,9 +126,15 @@ function judgePromote(
   const obstacle = acceptLoss === true ? obstacleToLoss(runner, input) : undefined;
   if (obstacle !== undefined) return refused('RUNNER_NOT_ELECTABLE', obstacle);
   if (charter.master === runner) {
-    if (charter.target === undefined && !charter.manual) return HOLDS;
+    const endsTrial = force === true && charter.returnTo !== undefined;
+    if (charter.target === undefined && !charter.manual && !endsTrial) return HOLDS;
     const text = `an administrator requested that ${runner} stay master`;
-    return change({ target: undefined, manual: false }, runner, 'promote', text);
+    return change(
+      { target: undefined, returnTo: undefined, manual: false },
+      runner,
+      'promote',
+      text,
+    );
   }
   const forced = force === true;
   const isWanted = charter.target === runner && (charter.forced || !forced);
@@ -165,7 +173,9 @@ function judgePromote(
   }
   const loss = isLossy ? ', accepting the loss of any data that it does not have' : '';
   const text = `an administrator requested ${runner} as master${loss}`;
-  return change({ target: runner, forced, manual: false, inSync }, runner, 'promote', text);
+  const returnTo = forced ? undefined : hostToReturnTo(input);
+  const wish = { target: runner, forced, returnTo, manual: false, inSync };
+  return change(wish, runner, 'promote', text);
 }
 
 /**
@@ -198,7 +208,12 @@ export function judgeLoss(input: LossInput): OrderVerdict {
   const choice = { runner, text: `${runner} continues with the data that it has: ${found.text}` };
   return {
     kind: 'change',
-    change: { target: runner, forced: false, inSync: setsAfterLoss(runner, input) },
+    change: {
+      target: runner,
+      forced: false,
+      returnTo: undefined,
+      inSync: setsAfterLoss(runner, input),
+    },
     choice,
     subject: runner,
     rule: 'accept-loss',
@@ -222,7 +237,12 @@ function judgeDemote(input: RuleInput): OrderVerdict {
   if (loss !== undefined) return refused('RUNNER_IN_USE', loss);
   const text =
     'an administrator demoted the master: no new master is elected until an administrator asks for one';
-  return change({ manual: true, target: undefined }, charter.master ?? '', 'demote', text);
+  return change(
+    { manual: true, target: undefined, returnTo: undefined },
+    charter.master ?? '',
+    'demote',
+    text,
+  );
 }
 
 function judgeMaintenance(on: boolean, charter: Charter): OrderVerdict {

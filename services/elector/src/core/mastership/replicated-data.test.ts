@@ -226,7 +226,9 @@ test('D3: a report that answers an earlier request to seal does not count', (t) 
   const until = LED_AT + 1_000 + (TIMES.masterLease + TIMES.demoteGrace) * DRIFT + 3_000;
   reporting(driver, LED_AT + 1_050, until, { s: early, t: early });
   t.is(master(driver, until), undefined);
-  t.regex(driver.core.cluster(until).waiting, /^database is waiting for r and s and t: /);
+  const { waiting } = driver.core.cluster(until);
+  t.regex(waiting, /^database is waiting to hear what is on disk on s and t, /);
+  t.notRegex(waiting, /accept/, 'their answers may still come');
 });
 
 test('D5: a shutdown in order in an earlier epoch does not count', (t) => {

@@ -1,7 +1,9 @@
 // Carries out a rolling restart, with the same changes of the charter as `promote`, `stop` and `start`. Its state is in
 // the charter, and each step can be taken twice, so the next leader continues it.
+
 import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
 import * as plan from '../choice/restart-rules.ts';
+import { hostToReturnTo, undoneSwitchoverReason } from '../choice/switchover-trial.ts';
 import type { Restart } from '../facts/charter.ts';
 import { abandonedSwitchoverReason } from '../timeline/failovers.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
@@ -117,13 +119,12 @@ export class RollingRestart {
 
   #handOver({ group, done }: Restart, host: string, now: Instant): void {
     for (const { replication, selection, timeline } of this.#mastershipsOf(group)) {
-      const target =
-        replication.draft.master === host
-          ? plan.successorOf(selection.ruleInput(now), done)
-          : undefined;
+      const input = selection.ruleInput(now);
+      const target = replication.draft.master === host ? plan.successorOf(input, done) : undefined;
       if (target === undefined) continue;
       const text = `the rolling restart requested ${target} as master`;
-      timeline.propose({ target, forced: false }, { subject: target, rule: 'promote', text }, now);
+      const wish = { target, forced: false, returnTo: hostToReturnTo(input) };
+      timeline.propose(wish, { subject: target, rule: 'promote', text }, now);
     }
   }
 
@@ -195,6 +196,11 @@ export class RollingRestart {
 function describeStay(host: string, scope: plan.Scope): string {
   const [cause] = scope
     .filter(({ charter }) => charter.master === host)
-    .flatMap(({ charter }) => abandonedSwitchoverReason(charter.decisions) ?? []);
+    .flatMap(
+      ({ charter }) =>
+        abandonedSwitchoverReason(charter.decisions) ??
+        undoneSwitchoverReason(charter.decisions) ??
+        [],
+    );
   return `no other host has taken over from ${host}${cause === undefined ? '' : `: ${cause}`}`;
 }

@@ -39,7 +39,7 @@ function reasonWith(...others: readonly ServiceReport[]) {
   const r = { services: [serviceReportOf('cache', { state: 'promoted' }), ...others] };
   const s = { services: [serviceReportOf('cache'), serviceReportOf('sql')] };
   const inSync = setsOf(['r', 's'], ['r', 's']);
-  return new RunningCluster({ r, s }, { inSync }).view.mainReason?.text ?? '';
+  return new RunningCluster({ r, s }, { inSync }).view.reasons[0]?.cause ?? '';
 }
 
 test('D12: koi is not READY while a database has no primary', (t) => {

@@ -80,7 +80,7 @@ export function failovers(
   function read(event: Decision): void {
     const { subject, rule } = event;
     const isHolder = subject === holder;
-    const isOrder = isHolder ? rule === 'stop' : rule === 'promote';
+    const isOrder = isHolder ? rule === 'stop' : rule === 'promote' || rule === 'switchback';
     if (isChoice(event)) {
       choose(event);
     } else if (rule === CHANGE.promoted) {

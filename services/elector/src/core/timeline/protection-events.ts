@@ -60,7 +60,7 @@ export function transitionOf(
  * commit now, or if `follows` is not the topic's last event, as when another one already waits for its commit.
  */
 export function recordProtection(
-  { group, rule, text, follows }: ProtectionChange,
+  { group, rule, text, impact, follows }: ProtectionChange,
   {
     replication,
     timeline,
@@ -74,6 +74,6 @@ export function recordProtection(
     (lastTopicEvent(topic, replication.events, group)?.number ?? 0) !== follows
   )
     return;
-  timeline.note({ subject: '', rule, text }, now);
+  timeline.note({ subject: '', rule, text, ...(impact && { impact }) }, now);
   timeline.propose({}, undefined, now);
 }

@@ -14,6 +14,7 @@ import {
   type Decision,
   type EventKind,
   type Rejection,
+  WITH_REJECTIONS_BYTES_MAX,
 } from '../facts/charter.ts';
 import type { Outputs } from '../facts/effect.ts';
 import type { DataReport } from '../facts/failover.ts';
@@ -129,7 +130,9 @@ export class TimelineWriter {
 
 /** The content of an event: its subject, its rule and its text. */
 export type EventNote = Pick<Decision, 'subject' | 'rule' | 'text'> &
-  Partial<Pick<Decision, 'rejected' | 'choiceReason' | 'lostLease' | 'service' | 'silence'>>;
+  Partial<
+    Pick<Decision, 'rejected' | 'choiceReason' | 'lostLease' | 'service' | 'silence' | 'impact'>
+  >;
 
 /** A decision. If it elects a master, `data` goes into the report of that change. */
 export type DecisionNote = EventNote & { readonly data?: readonly DataReport[] };
@@ -143,7 +146,7 @@ export type FreshEvent = Omit<Decision, 'number'>;
 /** Builds a timeline event, still without its number. Its texts and rejections are cut to the size limit. */
 export function eventOf(note: EventNote, context: EventContext): FreshEvent {
   const text = shorten(note.text);
-  const rejected = fitting(note.rejected ?? [], DECISION_BYTES_MAX - bytesOf(text));
+  const rejected = fitting(note.rejected ?? [], WITH_REJECTIONS_BYTES_MAX - bytesOf(text));
   const { choiceReason, lostLease } = note;
   return {
     ...context,

@@ -4,10 +4,10 @@ import { charterOf } from '../elector-core.fixture.ts';
 import {
   CHANGES_MAX,
   type Charter,
-  DECISION_BYTES_MAX,
   DECISIONS_MAX,
   type EventKind,
   type Rejection,
+  WITH_REJECTIONS_BYTES_MAX,
 } from '../facts/charter.ts';
 import { REPEATS_KEPT } from './repeated-events.ts';
 import { type EventContext, eventOf, withEvents } from './timeline-writer.ts';
@@ -105,7 +105,7 @@ test('without enough room, the last rejection says how many are left out', (t) =
     { subject: 'r', rule: 'only-one', text, rejected: rejections(30) },
     context('decision'),
   );
-  t.true(bytesOf(text, rejected) <= DECISION_BYTES_MAX);
+  t.true(bytesOf(text, rejected) <= WITH_REJECTIONS_BYTES_MAX);
   t.deepEqual(rejected.slice(0, -1), rejections(rejected.length - 1));
   t.true(rejected.length > 3);
   t.deepEqual(rejected.at(-1), {
@@ -120,6 +120,6 @@ test('a text that fills an event leaves no room for a rejection', (t) => {
     { subject: 'r', rule: 'only-one', text: '€'.repeat(400), rejected: rejections(2) },
     context('decision'),
   );
-  t.is(text, '€'.repeat(133));
+  t.is(text, '€'.repeat(333));
   t.deepEqual(rejected, []);
 });

@@ -6,6 +6,7 @@ import { describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import { viewService } from '@koi/lib/protocol/service-view';
 import { rejectionOf } from '../choice/eligibility.ts';
 import type { RosterEntry } from '../choice/roster.ts';
+import { undoneSwitchoverReason } from '../choice/switchover-trial.ts';
 import { type Charter, foundingCharter, isRemoved } from '../facts/charter.ts';
 import type { ListedElector } from '../facts/options.ts';
 import { CHANGE } from '../facts/rule-names.ts';
@@ -45,6 +46,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     maintenance,
     manual,
     target,
+    returnTo: charter.returnTo,
     decisions,
     ...(reports && { reports }),
     term,
@@ -55,6 +57,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
     ...readinessOf(source, electors),
     givenUp: abandonedSwitchoverReason(decisions),
+    undone: undoneSwitchoverReason(decisions),
     warnings: [
       ...serviceWarnings(source),
       ...storageWarnings(source),

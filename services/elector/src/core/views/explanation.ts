@@ -134,8 +134,8 @@ function candidatesOf(
   const input: RuleInput = { charter, roster, options, now };
   const places = ranking(input);
   const candidates = charter.runners.map((name): CandidateView => {
-    const against = rejectionOf(name, input);
-    const rank = places.findIndex((place) => place.runner === name) + 1;
+    const against = rejectionOf(name, input) ?? doubtAboutData(name, source);
+    const rank = against ? 0 : places.findIndex((place) => place.runner === name) + 1;
     const master = name === charter.master;
     const { services: all = [], trackRecord } =
       runners.find((runner) => runner.name === name)?.report ?? {};
@@ -161,6 +161,12 @@ function candidatesOf(
   });
   const order = ({ master, rank }: CandidateView) => (master ? 0 : rank || candidates.length + 1);
   return candidates.sort((a, b) => order(a) - order(b));
+}
+
+/** D4: while data are missing, nobody is elected, however well a host is otherwise. */
+function doubtAboutData(runner: string, { mastership }: ViewSource): Rejection | undefined {
+  if (mastership?.waiting?.rule !== 'data-missing') return undefined;
+  return { runner, rule: 'not-in-sync', reason: 'another host may have newer data' };
 }
 
 /** When a reason against a runner came up, if the timeline has it, or when the runner failed. */

@@ -8,7 +8,7 @@ import { charterOf, optionsFor } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
 import { Peers } from '../leadership/peers.ts';
 import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
-import { linkFindings, linkWarnings } from './failover-links.ts';
+import { linkReasons, linkWarnings } from './failover-links.ts';
 import type { ViewSource } from './view-source.ts';
 
 const CONDITION = { http: 'unset', httpProblem: '', diskProblem: '' } as const;
@@ -55,8 +55,8 @@ function judge(faults: readonly string[], layout: Layout = {}): string {
     const known = { role: 'follower', charter: true, problem: '', standstill: undefined } as const;
     return { ...one, ...known, heard: one.name !== absent };
   });
-  const blocked = linkFindings(source, views).map(({ text }) => text);
-  return `${blocked.length} needed, ${linkWarnings(source, { blocked }).length} spare`;
+  const reasons = linkReasons(source, views);
+  return `${reasons.length} needed, ${linkWarnings(source, { reasons }).length} spare`;
 }
 
 const FIVE = { electors: 5 };
@@ -156,12 +156,23 @@ const CASES: readonly (readonly [string, readonly string[], Layout, string])[] =
 for (const [title, faults, layout, expected] of CASES)
   test(`links of a failover: ${title}`, (t) => t.is(judge(faults, layout), expected));
 
+test('a link that a failover needs keeps the verdict from READY until its first test has passed', (t) => {
+  const untested = (elector: string) => ({ elector, kind: 'untested' }) as const;
+  const cluster = new RunningCluster({
+    s: { linkFaults: [untested('a'), untested('b'), untested('c')] },
+  });
+  t.like(cluster.view.reasons[0], { code: 'check-unknown', host: 's', impact: 'risky-failover' });
+  t.deepEqual(cluster.view.warnings, []);
+  cluster.run(500, { s: {} });
+  t.deepEqual(cluster.view.reasons, []);
+});
+
 test('the verdict and `why` name the hosts of a bad link, its likely cause and the remedy', (t) => {
   const small = (elector: string) => ({ elector, kind: 'small-only' }) as const;
   const cluster = new RunningCluster({ s: { linkFaults: [small('a'), small('b')] } });
-  const { blocked, mainReason, warnings } = cluster.view;
+  const { blocked, reasons, warnings } = cluster.view;
   t.regex(`${blocked}`, /^a failover needs .* between a and s .* wrong MTU\. Lower the MTU/);
-  t.regex(`${mainReason?.text}`, /^a failover needs the link between a and s, which .* MTU$/);
+  t.regex(`${reasons[0]?.cause}`, /^a failover needs the link between a and s, which .* MTU$/);
   t.regex(`${warnings}`, /^the link between b and s passes only small packets/);
   t.like(cluster.driver.core.explain(undefined, 0, cluster.now), { blocked, warnings });
   t.true(cluster.driver.core.present(cluster.now)?.needsBadLink);

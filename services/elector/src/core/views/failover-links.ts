@@ -6,10 +6,10 @@ import type { LinkFault } from '@koi/lib/protocol/link-fault';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { likelySuccessor } from '../choice/rules.ts';
 import type { Charter } from '../facts/charter.ts';
+import { type Reason, reasonFrom, unplanned } from '../facts/reason.ts';
 import type { ClusterView, ElectorView } from '../facts/view.ts';
 import { FEWER_HEARTBEATS, majority } from '../leadership/peers.ts';
 import { heardRunners } from './heard-runners.ts';
-import { type Finding, unplanned } from './main-reason.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** When an elector returns, the other daemons get this long to reconnect to it, and to report that they have. */
@@ -23,34 +23,44 @@ interface BadLink extends LinkFault {
 }
 
 /** Returns a reason against READY for each bad link that the failover needs. `electors`: the highest rank first. */
-export function linkFindings(
+export function linkReasons(
   source: ViewSource & { readonly charter: Charter },
   electors: readonly ElectorView[],
-): readonly Finding[] {
+): readonly Reason[] {
   const links = badLinks(source);
   if (links.length === 0) return [];
   const left = electors
     .filter(({ name, heard, problem }) => name !== source.charter.master && heard && problem === '')
     .map(({ name }) => name);
-  return distinct(neededAmong(links, left, source)).map((link) => {
-    const { subject, predicate } = wordsFor(link);
-    return {
-      text: `a failover needs a link that is not working: ${describe(link)}`,
-      short: unplanned(`a failover needs ${subject}, which ${predicate}`),
-      // Over a link that passes small messages, the election begins, and may end late or never.
-      impact: link.kind === 'cut' ? 'no-failover' : 'risky-failover',
-    };
+  return distinct(neededAmong(links, left, source)).map(reasonAbout);
+}
+
+function reasonAbout(link: BadLink): Reason {
+  const { subject, predicate } = wordsFor(link);
+  const cause = unplanned('bad-link', `a failover needs ${subject}, which ${predicate}`, {
+    host: link.host,
   });
+  if (link.kind === 'untested')
+    return reasonFrom('risky-failover', { ...cause, code: 'check-unknown' });
+  // Over a link that passes small messages, the election begins, and may end late or never.
+  const impact = link.kind === 'cut' ? 'no-failover' : 'risky-failover';
+  return reasonFrom(
+    impact,
+    cause,
+    `a failover needs a link that is not working: ${describe(link)}`,
+  );
 }
 
 /** Returns a warning for each bad link, unless it is among the reasons against READY. */
 export function linkWarnings(
   source: ViewSource,
-  { blocked }: Pick<ClusterView, 'blocked'>,
+  { reasons }: Pick<ClusterView, 'reasons'>,
 ): readonly string[] {
+  const isReason = (link: BadLink) =>
+    reasons.some(({ cause }) => cause === reasonAbout(link).cause);
   return distinct(badLinks(source))
-    .map(describe)
-    .filter((text) => !blocked.some((reason) => reason.endsWith(text)));
+    .filter((link) => link.kind !== 'untested' && !isReason(link))
+    .map(describe);
 }
 
 /**
@@ -79,6 +89,7 @@ function badLinks(source: ViewSource): readonly BadLink[] {
     if (!options.electors.some(({ name }) => name === elector)) return false;
     // Dropping large packets also breaks streams, so `small-only` and `stalled` count even if the elector is silent.
     if (kind === 'small-only') return true;
+    if (kind === 'untested') return !isAbsent(elector);
     if (isJustBack(host) || isJustBack(elector)) return false;
     return kind === 'stalled' || !isAbsent(elector);
   });
@@ -182,6 +193,8 @@ function wordsFor({ host, elector, kind }: BadLink) {
           `Unless koi-elector is hung on ${elector}, the link is dropping large packets: ` +
           'check the MTU along the path',
       };
+    case 'untested':
+      return { subject, predicate: 'has not passed its first test yet', remedy: '' };
     case 'cut':
       return {
         subject,

@@ -3,7 +3,7 @@
 
 import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
-import { type Impact, worstFirst } from '@koi/lib/protocol/verdict-impact';
+import { worstFirst } from '@koi/lib/protocol/verdict-impact';
 import { rejectionOf } from '../choice/eligibility.ts';
 import {
   describeFailedChecks,
@@ -23,186 +23,227 @@ import { lastMasterOf, missedServices, unreadyServices } from '../choice/service
 import { slownessOf, takeoverTime } from '../choice/successor-time.ts';
 import { unprovenHosts } from '../choice/unproven-standbys.ts';
 import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
-import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
-import { majority } from '../leadership/peers.ts';
-import { mayHold } from '../mastership/assignments.ts';
-import { linkFindings } from './failover-links.ts';
-import { leftoverReasons } from './leftovers.ts';
 import {
-  type Finding,
-  failedCheckOn,
-  mainReasonAmong,
+  type Cause,
   planned,
-  stoppedHost,
-  unelectable,
+  type Reason,
+  reasonFrom,
+  textsOf,
   unplanned,
-} from './main-reason.ts';
+} from '../facts/reason.ts';
+import type { ClusterView, ElectorView } from '../facts/view.ts';
+import { mayHold } from '../mastership/assignments.ts';
+import { linkReasons } from './failover-links.ts';
+import { electorReasons } from './failover-majority.ts';
+import { failedCheckOn, mainCauseAmong, unelectable } from './host-causes.ts';
+import { leftoverReasons } from './leftovers.ts';
+import { dated } from './reason-age.ts';
 import { missingFences } from './safeguards.ts';
 import type { ViewSource } from './view-source.ts';
 
 type ReadinessInput = ViewSource & RuleInput;
 
-type Readiness = Pick<ClusterView, 'blocked' | 'mainReason' | 'impact' | 'successor' | 'takeover'>;
+type Readiness = Pick<ClusterView, 'reasons' | 'blocked' | 'successor' | 'takeover'>;
 
-const NO_STANDBY = unplanned('there is no standby', 'add one with "koi-setup add-host"');
+const NO_WATCHDOG = unplanned('no-watchdog', 'shared storage has no watchdog', {
+  remedy: 'run "koi-setup watchdog"',
+});
 
-function finding(impact: Impact, text: string, short = unplanned(text)): Finding {
-  return { text, short, impact };
-}
+const NO_STANDBY = unplanned('no-standby', 'there is no standby', {
+  remedy: 'add one with "koi-setup add-host"',
+});
 
 /**
- * Works out whether there would be an automatic failover if the master's host died now. Returns the reasons against it
- * in `blocked`, or if there are none, the likely successor and its takeover time.
+ * Works out whether there would be an automatic failover if the master's host died now. Returns the reasons against it,
+ * or if there are none, the likely successor and its takeover time.
  */
 export function readinessOf(source: ViewSource, electors: readonly ElectorView[]): Readiness {
   const { charter } = source;
-  const findings = blockedBy(source, electors);
-  const sorted = worstFirst(findings);
-  const blocked = [...new Set(sorted.map(({ text }) => text))];
-  if (sorted[0] !== undefined) {
-    // Planned work that has the worst impact must not silence the notification of a fault.
-    const planned = sorted[0].short.planned && findings[0]?.short.planned === true;
-    return { blocked, mainReason: { ...sorted[0].short, planned }, impact: sorted[0].impact };
-  }
-  if (charter === undefined) return { blocked };
+  const found = blockedBy(source, electors);
+  // Planned work that has the worst impact must not silence the notification of a fault.
+  const reasons = worstFirst(found).map((reason, index) => ({
+    ...dated(reason, charter?.decisions ?? []),
+    planned: reason.planned && (index > 0 || found[0]?.planned === true),
+  }));
+  const blocked = textsOf(reasons);
+  if (reasons.length > 0 || charter === undefined) return { reasons, blocked };
   const input = { ...source, charter };
   const successor = likelySuccessor(input);
-  if (successor === undefined) return { blocked };
-  return { blocked, successor, takeover: takeoverTime(successor, input) };
+  if (successor === undefined) return { reasons, blocked };
+  return { reasons, blocked, successor, takeover: takeoverTime(successor, input) };
 }
 
 /** Why there would be no failover, the most important reason first. Empty if there would be one. */
-function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readonly Finding[] {
+function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readonly Reason[] {
   const { charter, leader } = source;
   if (leader === undefined || charter === undefined)
-    return [finding('no-failover', 'nobody leads', unplanned('the electors have no leader'))];
+    return [
+      reasonFrom(
+        'no-failover',
+        unplanned('no-leader', 'the electors have no leader'),
+        'nobody leads',
+      ),
+    ];
   if (charter.maintenance) {
     const remedy = 'run "koi-admin maintenance off" when your work is done';
     const isRebooted = hasRebooted(source.roster.get(charter.master), charter);
     const impact = charter.master === undefined || isRebooted ? 'not-serving' : 'no-failover';
     const reboot = `, so koi has started no service on ${charter.master} since its reboot`;
     const text = `maintenance is on${isRebooted ? reboot : ''}`;
-    return [finding(impact, text, planned(text, remedy))];
+    return [reasonFrom(impact, planned('maintenance', text, { remedy }))];
   }
   const input = { ...source, charter };
-  const successors = successorFindings(input);
+  const successors = successorReasons(input);
   return [
-    ...leftoverReasons(input).map((text) => finding('risky-failover', text)),
-    ...masterFindings(charter, source),
-    ...primaryFindings(input),
+    ...leftoverReasons(input),
+    ...masterReasons(charter, source),
+    ...primaryReasons(input),
     ...successors,
-    ...checkFindings(input, successors.length > 0),
-    ...(successors.length > 0 ? [] : doubtFindings(input)),
-    ...dataBlockingFailover(input).map((text) => finding('no-failover', text, lackOfSync(input))),
-    ...electorFindings(source, electors),
-    ...linkFindings(input, electors),
-    ...missingFences(source).map((text) =>
-      finding(
-        'risky-failover',
-        text,
-        unplanned('shared storage has no watchdog', 'run "koi-setup watchdog"'),
-      ),
+    ...checkReasons(input, successors.length > 0),
+    ...(successors.length > 0 ? [] : doubtReasons(input)),
+    ...dataBlockingFailover(input).map((text) =>
+      reasonFrom('no-failover', lackOfSync(input), text),
     ),
+    ...electorReasons(source, electors),
+    ...linkReasons(input, electors),
+    ...missingFences(source).map((text) => reasonFrom('risky-failover', NO_WATCHDOG, text)),
   ];
 }
 
-function masterFindings(charter: Charter, source: ViewSource): readonly Finding[] {
+function masterReasons(charter: Charter, source: ViewSource): readonly Reason[] {
   const { mastership, now } = source;
   const { master } = charter;
   if (charter.manual) {
     const elect = commandFor(charter, 'elect');
-    const text = 'an administrator has demoted the master';
+    const remedy = `run ${elect} to let koi choose a master again`;
     return [
-      finding('not-serving', text, planned(text, `run ${elect} to let koi choose a master again`)),
+      reasonFrom(
+        'not-serving',
+        planned('manual', 'an administrator has demoted the master', { remedy }),
+      ),
     ];
   }
-  const found: Finding[] = [];
+  const found: Reason[] = [];
   const waiting = mastership?.waiting;
   if (master === undefined) {
     const why = waiting === undefined ? '' : `: ${waiting.text}`;
-    found.push(finding('not-serving', `nobody is master${why}`, unplanned('nobody is master')));
+    found.push(
+      reasonFrom(
+        'not-serving',
+        unplanned('no-master', 'nobody is master'),
+        `nobody is master${why}`,
+      ),
+    );
   } else if (charter.maintenanceAcknowledged < charter.maintenanceChange) {
-    found.push(unacknowledgedFinding(master, charter, source));
+    found.push(unacknowledgedReason(master, charter, source));
   }
-  found.push(...absenceFindings(charter, source));
+  found.push(...absenceReasons(charter, source));
   const obstacle = mastership?.selection.successionObstacle(now);
-  if (obstacle !== undefined && obstacle.rule !== waiting?.rule) {
-    const [clause = ''] = obstacle.text.split(/[:;] /);
-    found.push(finding('no-failover', obstacle.text, unplanned(clause)));
-  }
+  if (obstacle !== undefined && obstacle.rule !== waiting?.rule)
+    found.push(reasonFrom('no-failover', unplanned('election-waits', obstacle.text)));
+  // C2: until then, it neither renews a lease nor notices that the master is dead.
+  if (mastership?.ready === false)
+    found.push(
+      reasonFrom(
+        'risky-failover',
+        unplanned('no-leader', 'the new leader has not finished its first write to disk'),
+      ),
+    );
   return found;
 }
 
-/** M8: returns the finding for a master that has not acknowledged the end of maintenance, with its remedy. */
-function unacknowledgedFinding(
+/** M8: returns the reason for a master that has not acknowledged the end of maintenance, with its remedy. */
+function unacknowledgedReason(
   master: string,
   charter: Charter,
   { roster, now }: ViewSource,
-): Finding {
+): Reason {
   const entry = roster.get(master);
   if (roster.heard(entry, now) && !mayHold(entry, charter)) {
     const isRebooted = hasRebooted(entry, charter);
-    return finding(
-      'not-serving',
-      isRebooted ? describeReboot(master, charter) : describeUnconfirmed(master, true, charter),
-    );
+    const cause = isRebooted
+      ? describeReboot(master, charter)
+      : describeUnconfirmed(master, true, charter);
+    return reasonFrom('not-serving', unplanned('master-unconfirmed', cause, { host: master }));
   }
   const short = `${master} has not confirmed the end of maintenance`;
   const text = `${short}, so koi cannot rely on it to step down`;
   const confirm = commandFor(charter, `confirm-down ${master}`);
   const remedy = `start koi-runner on ${master}. If that host is switched off, run ${confirm}`;
-  return finding('no-failover', text, unplanned(short, remedy));
+  return reasonFrom(
+    'no-failover',
+    unplanned('master-unconfirmed', short, { host: master, remedy }),
+    text,
+  );
 }
 
 /**
- * Returns a finding if the charter's master has not reported, or has restarted without its lease. The charter names a
+ * Returns a reason if the charter's master has not reported, or has restarted without its lease. The charter names a
  * master until its lease is over, also if its host has lost power. A koi-runner that has only restarted stays in the
  * roster, and continues its epoch.
  */
-function absenceFindings(charter: Charter, { roster }: ViewSource): readonly Finding[] {
+function absenceReasons(charter: Charter, { roster }: ViewSource): readonly Reason[] {
   const { master } = charter;
   if (master === undefined) return [];
   const entry = roster.get(master);
   if (entry !== undefined && (entry.report === undefined || mayHold(entry, charter))) return [];
+  const about = { host: master };
   return entry === undefined
-    ? [finding('risky-failover', `the master ${master} has not reported yet`)]
-    : [finding('not-serving', `the master ${master} has restarted without its lease`)];
+    ? [
+        reasonFrom(
+          'risky-failover',
+          unplanned('not-responding', `the master ${master} has not reported yet`, about),
+        ),
+      ]
+    : [
+        reasonFrom(
+          'not-serving',
+          unplanned('no-master', `the master ${master} has restarted without its lease`, about),
+        ),
+      ];
 }
 
-/** D12, F9: returns a finding for each service with an in-sync set that the master lacks, or does without. */
-function primaryFindings(input: RuleInput): readonly Finding[] {
+/** D12, F9: returns a reason for each service with an in-sync set that the master lacks, or does without. */
+function primaryReasons(input: RuleInput): readonly Reason[] {
   const { master, inSync } = input.charter;
   const entry = input.roster.get(master);
   if (entry?.report === undefined) return [];
   const { name: host, report } = entry;
   return inSync.flatMap(({ service }) => {
-    if (hasRemoved(entry, service)) return finding('not-serving', describeRemoved(service, [host]));
+    const about = { host, service };
+    if (hasRemoved(entry, service))
+      return reasonFrom(
+        'not-serving',
+        unplanned('service-missing', describeRemoved(service, [host]), about),
+      );
     const { onProbation, contained, state } =
       report.services.find(({ name }) => name === service) ?? {};
     const decline = contained ? describeHeldDecline(input) : undefined;
-    if (decline !== undefined) return finding('not-serving', decline);
+    if (decline !== undefined)
+      return reasonFrom('not-serving', unplanned('not-promoted', decline, about));
     const isNew = !contained && onProbation && state !== 'promoted';
-    return isNew ? finding('risky-failover', `${host} has not promoted ${service} yet`) : [];
+    const cause = unplanned('not-promoted', `${host} has not promoted ${service} yet`, about);
+    return isNew ? reasonFrom('risky-failover', cause) : [];
   });
 }
 
 /** The reasons of all other runners, if each of them cannot be master, or would not serve its clients soon. */
-function successorFindings(input: ReadinessInput): readonly Finding[] {
+function successorReasons(input: ReadinessInput): readonly Reason[] {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
-  if (others.length === 0) return [finding('no-failover', 'there is no other runner', NO_STANDBY)];
+  if (others.length === 0)
+    return [reasonFrom('no-failover', NO_STANDBY, 'there is no other runner')];
   const reasons = others.map((name) => {
     const rejection = rejectionOf(name, input);
-    if (rejection !== undefined) return rejectionFindings(rejection, input);
-    const doubt =
-      checkFailureOf(name, input) ?? lackFinding(name, input) ?? doubtAbout(name, input);
+    if (rejection !== undefined) return rejectionReasons(rejection, input);
+    const doubt = checkFailureOf(name, input) ?? lackReason(name, input) ?? doubtAbout(name, input);
     return doubt === undefined ? [] : [doubt];
   });
   if (reasons.some((found) => found.length === 0)) return [];
   // koi would promote a host that is merely doubtful, so such a host comes first and determines the impact. It is
   // followed by faults, by planned work, and by the hosts that are not meant to take over.
-  const rank = ({ impact, short }: Finding) =>
-    impact === 'risky-failover' ? 0 : 1 + Number(short.planned) + 2 * Number(short === NO_STANDBY);
+  const rank = ({ impact, planned, code }: Reason) =>
+    impact === 'risky-failover' ? 0 : 1 + Number(planned) + 2 * Number(code === 'no-standby');
   const sorted = reasons.flat().toSorted((one, other) => rank(one) - rank(other));
   return sorted.map((one) => ({ ...one, impact: sorted[0]?.impact ?? one.impact }));
 }
@@ -211,7 +252,7 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
  * Returns why a runner cannot be master. If a failed check keeps a service from being promotable, that check comes
  * first, because it has the cause and the remedy.
  */
-function rejectionFindings(rejection: Rejection, input: RuleInput): readonly Finding[] {
+function rejectionReasons(rejection: Rejection, input: RuleInput): readonly Reason[] {
   const { runner, rule, reason } = rejection;
   const short = unelectable(runner, input) ?? NO_STANDBY;
   const text = `${runner} cannot take over: ${clauseOf(rejection, input)}`;
@@ -220,7 +261,7 @@ function rejectionFindings(rejection: Rejection, input: RuleInput): readonly Fin
   const check = isWaiting ? explainingCheck(report) : undefined;
   const isUntold = check !== undefined && !reason.includes(check.text);
   const cause = isUntold ? checkFailureOf(runner, input, isPastProbation) : undefined;
-  return [...(cause ? [cause.text] : []), text].map((one) => finding('no-failover', one, short));
+  return [...(cause ? [cause.text] : []), text].map((one) => reasonFrom('no-failover', short, one));
 }
 
 /**
@@ -237,7 +278,7 @@ function clauseOf({ runner, rule, reason }: Rejection, { roster }: RuleInput): s
  * The failed checks of the master, and of the hosts whose seals a takeover may need (D4). `areSuccessorsNamed`: those
  * of the electable runners are among the reasons already.
  */
-function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly Finding[] {
+function checkReasons(input: RuleInput, areSuccessorsNamed: boolean): readonly Reason[] {
   const { runners, master, inSync = [] } = input.charter;
   return runners.flatMap((name) => {
     // A takeover is the cure for a master that cannot serve.
@@ -257,22 +298,23 @@ function isPastProbation({ name }: FailedCheck): boolean {
 }
 
 /** Why clients would wait too long for this host, or not find it. */
-function doubtAbout(name: string, input: ReadinessInput): Finding | undefined {
+function doubtAbout(name: string, input: ReadinessInput): Reason | undefined {
   const slowness = slownessOf(name, input);
   if (slowness !== undefined)
-    return finding(
+    return reasonFrom(
       'risky-failover',
+      unplanned('slow-takeover', `a takeover by ${name} would take too long`, { host: name }),
       `on ${name}, ${slowness}`,
-      unplanned(`a takeover by ${name} would take too long`),
     );
   if (rejectionOf(name, input) !== undefined) return undefined;
   const text = listenerFailureOf(name, input);
   if (text === undefined) return undefined;
   const remedy = `fix http.listen in koi.yaml on ${name}`;
-  return finding(
+  const cause = `load balancers get no answer from ${name}`;
+  return reasonFrom(
     'risky-failover',
+    unplanned('not-electable', cause, { host: name, remedy }),
     text,
-    unplanned(`load balancers get no answer from ${name}`, remedy),
   );
 }
 
@@ -280,7 +322,7 @@ function doubtAbout(name: string, input: ReadinessInput): Finding | undefined {
  * Returns the doubts about the likely successor and all standbys in sync. Any of these standbys may seal with the most
  * data. Then it is chosen, or the next master has to wait for it (D4).
  */
-function doubtFindings(input: ReadinessInput): readonly Finding[] {
+function doubtReasons(input: ReadinessInput): readonly Reason[] {
   const { runners, master, inSync } = input.charter;
   const successor = likelySuccessor(input);
   return runners
@@ -288,26 +330,30 @@ function doubtFindings(input: ReadinessInput): readonly Finding[] {
     .flatMap((name) => (name === master ? [] : (doubtAbout(name, input) ?? [])));
 }
 
-/** Returns the short reason why too few standbys are in sync. */
-function lackOfSync(input: RuleInput): MainReason {
+/** Returns why too few standbys are in sync. */
+function lackOfSync(input: RuleInput): Cause {
   const { inSync, master } = input.charter;
   const standbys = inSync.flatMap(({ members }) => members).filter((name) => name !== master);
-  const cause = mainReasonAmong(standbys.flatMap((name) => unelectable(name, input) ?? []));
+  const cause = mainCauseAmong(standbys.flatMap((name) => unelectable(name, input) ?? []));
   if (cause !== undefined) return cause;
   const [unproven] = inSync.flatMap(unprovenHosts);
   return unproven === undefined
-    ? unplanned('no standby is known to have all the data')
-    : planned(`${unproven} has not caught up since maintenance ended`);
+    ? unplanned('not-in-sync', 'no standby is known to have all the data')
+    : planned('not-in-sync', `${unproven} has not caught up since maintenance ended`, {
+        host: unproven,
+      });
 }
 
-function lackFinding(name: string, input: RuleInput): Finding | undefined {
+function lackReason(name: string, input: RuleInput): Reason | undefined {
   const text = lackOf(name, input);
   if (text === undefined) return undefined;
-  const short = unplanned(`${name} cannot run all services of the master`);
-  return finding(
+  const short = unplanned('service-missing', `${name} cannot run all services of the master`, {
+    host: name,
+  });
+  return reasonFrom(
     'risky-failover',
-    `${name} could take over only some of the services: ${text}`,
     short,
+    `${name} could take over only some of the services: ${text}`,
   );
 }
 
@@ -323,58 +369,17 @@ function lackOf(name: string, input: RuleInput): string | undefined {
 }
 
 /**
- * Returns a finding about a runner's failed checks, if it has any. A silent runner has none: its last checks say
+ * Returns a reason about a runner's failed checks, if it has any. A silent runner has none: its last checks say
  * nothing about the present.
  */
 function checkFailureOf(
   name: string,
   { roster, now }: RuleInput,
   counts = (_check: FailedCheck) => true,
-): Finding | undefined {
+): Reason | undefined {
   const entry = roster.get(name);
   if (!roster.fresh(entry, now)) return undefined;
   const checks = failedChecks(entry.report).filter((one) => one.name !== DOWN_CHECK && counts(one));
   const text = describeFailedChecks(name, checks) ?? '';
-  return checks[0] && finding('risky-failover', text, failedCheckOn(name, checks[0]));
-}
-
-/**
- * Returns a finding if no majority of the electors would survive the master's host. An elector and a runner with the
- * same name are on the same host, and die together.
- */
-function electorFindings(
-  { charter, options, peers }: ViewSource,
-  electors: readonly ElectorView[],
-): readonly Finding[] {
-  const needed = majority(options);
-  const host = charter?.master;
-  const left = electors.filter(
-    ({ name, heard, problem }) => name !== host && heard && problem === '',
-  );
-  if (left.length >= needed) return [];
-  const reasons = electors.flatMap(({ name, heard, problem }) => {
-    if (name === host) return [`${name} is on the master's host`];
-    if (!heard) return [`${name} is not responding`];
-    return problem === '' ? [] : [`${name}: ${problem}`];
-  });
-  const count = `only ${left.length} of ${options.electors.length} electors would be left`;
-  // By name, because a simulation changes the electors' ranks.
-  const text = `${count}, but ${needed} are needed: ${reasons.sort().join(', and ')}`;
-  const causes = electors.flatMap(({ name, heard, problem }) => {
-    if (name === host || (heard && problem === '')) return [];
-    if (charter?.stopped.includes(name)) return stoppedHost(name, charter);
-    if (!heard && peers.conditionOf(name)?.stopping)
-      return planned(
-        `a failover needs the vote of ${name}, which was shut down`,
-        `start koi-elector on ${name}`,
-      );
-    if (heard) return unplanned(`a failover needs the vote of ${name}, which is unable to vote`);
-    const remedy = `start ${name}. If it is running, check its network and its koi-elector`;
-    return unplanned(`a failover needs the vote of ${name}, which is not responding`, remedy);
-  });
-  const tooFew = unplanned(
-    'a failover needs a third vote',
-    'add a witness with "koi-setup add-host HOST --vote-only"',
-  );
-  return [finding('no-failover', text, mainReasonAmong(causes) ?? tooFew)];
+  return checks[0] && reasonFrom('risky-failover', failedCheckOn(name, checks[0]), text);
 }

@@ -2,6 +2,7 @@
 // disabled, have never worked or lack a third host, and clocks that are off.
 
 import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { outageWarning } from '@koi/lib/protocol/outage-warning';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
 import { ASIDE_CHECK, type Check, isOfComparison } from '@koi/lib/protocol/service-health';
 import { checksAgainst, describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
@@ -89,7 +90,7 @@ function outagesOn({ name, report }: ReportedEntry): readonly string[] {
     .flatMap(
       (one) => describeFailedChecks(name, checksAgainst('serving', { services: [one] })) ?? [],
     )
-    .map((outage) => `the master might not be serving its clients, because ${outage}`);
+    .map(outageWarning);
 }
 
 /**

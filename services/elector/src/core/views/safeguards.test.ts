@@ -44,7 +44,7 @@ test('with storage that outlasts a kill, the verdict names each possible master 
   const idle = { ...UNFENCED, watchdog: { ...ARMED, state: 'idle' } } as const;
   t.is(unfencedHosts({ ...UNFENCED, watchdog: ARMED }, idle), undefined);
   t.is(unfencedHosts(UNFENCED, UNFENCED, 'disk-takes-writes'), undefined);
-  t.is(viewWith(OUTLASTS_KILL_CHECK, UNFENCED, UNFENCED).impact, 'risky-failover');
+  t.is(viewWith(OUTLASTS_KILL_CHECK, UNFENCED, UNFENCED).reasons[0]?.impact, 'risky-failover');
 });
 
 test('DRBD gets one warning, even with a fence', (t) => {

@@ -3,8 +3,8 @@ import { MAIN, roleIn } from '../choice/group-charter.ts';
 import { servicesInDirectory } from '../choice/move-rules.ts';
 import { placeOf } from '../choice/service-homes.ts';
 import type { Charter } from '../facts/charter.ts';
+import { reasonFrom, textsOf, unplanned } from '../facts/reason.ts';
 import type { ClusterView, GroupView } from '../facts/view.ts';
-import { unplanned } from './main-reason.ts';
 
 /** Returns the view in which each unfinished move is the first reason against READY of the groups concerned. */
 export function withMoves(view: ClusterView, charter: Charter | undefined): ClusterView {
@@ -18,12 +18,22 @@ export function withMoves(view: ClusterView, charter: Charter | undefined): Clus
   }));
   const amend = <View extends ClusterView>(own: View, group: string): View => {
     const concerned = moves.filter(({ groups }) => groups.includes(group));
-    const texts = concerned.map(({ text }) => text);
-    if (texts[0] === undefined) return own;
+    if (concerned.length === 0) return own;
     const runs = concerned.every(({ service }) => isPromotedIn(all, service));
-    const impact = runs ? (own.impact ?? 'risky-failover') : 'not-serving';
-    const readiness = { blocked: [...texts, ...own.blocked], mainReason: unplanned(texts[0]) };
-    return { ...own, ...readiness, impact, successor: undefined, takeover: undefined };
+    const impact = runs ? (own.reasons[0]?.impact ?? 'risky-failover') : 'not-serving';
+    const reasons = [
+      ...concerned.map(({ service, text }) =>
+        reasonFrom(impact, unplanned('service-moves', text, { service })),
+      ),
+      ...own.reasons,
+    ];
+    return {
+      ...own,
+      reasons,
+      blocked: textsOf(reasons),
+      successor: undefined,
+      takeover: undefined,
+    };
   };
   const groups = view.groups?.map((group) => amend(group, group.name));
   return { ...amend(view, MAIN), ...(groups && { groups }) };

@@ -19,7 +19,8 @@ test('the worst group decides the verdict on the cluster', (t) => {
   const view = { ...viewWith('promoted'), groups: [alone, down] };
   t.is(verdictOf(view).state, 'ready');
   const reason = 'group web: shop on r fails the check keeps-running: it crashes';
-  t.deepEqual(wholeVerdictOf(view), { state: 'down', reason, outages: [reason] });
+  const findings = [{ group: 'web', code: 'check-failed', host: 'r', service: 'shop' }];
+  t.like(wholeVerdictOf(view), { state: 'down', reason, outages: [reason], findings });
   t.like(wholeVerdictOf({ ...view, groups: [alone] }), {
     state: 'blocked',
     reason: 'group mail: there is no standby',

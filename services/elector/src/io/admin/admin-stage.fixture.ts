@@ -44,6 +44,7 @@ export const emptyView: ClusterView = {
   runners: [],
   waiting: '',
   waitingFor: undefined,
+  reasons: [],
   blocked: [],
   replicated: [],
   failures: [],

@@ -48,6 +48,7 @@ const view: ClusterView = {
   ],
   waiting: '',
   waitingFor: undefined,
+  reasons: [],
   blocked: [],
   replicated: [],
   failures: [],

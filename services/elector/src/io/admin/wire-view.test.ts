@@ -34,6 +34,7 @@ const VIEW: ClusterView = {
   runners: [],
   waiting: '',
   waitingFor: undefined,
+  reasons: [],
   blocked: ['there is no other runner', '0 of 1 electors would be left and 1 are needed'],
   replicated: [],
   failures: [],

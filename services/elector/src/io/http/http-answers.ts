@@ -8,11 +8,13 @@ import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { FailoverSchema } from '@koi/gen/koi/cluster/v1/event_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { METRICS_TYPE } from '@koi/lib/protocol/metrics-text';
+import { newWarnings } from '@koi/lib/protocol/outage-warning';
 import type { ServiceView } from '@koi/lib/protocol/service-view';
 import type { HttpQuery, Reply } from '@koi/lib/server/http-server';
+import { runsOnlyOnMaster } from '@koi/lib/settings/setting-digests';
 import type { Elector } from '../../core/elector.ts';
 import type { Input } from '../../core/facts/input.ts';
-import type { RunnerView } from '../../core/facts/view.ts';
+import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { incidentsOf } from '../../core/views/incident-views.ts';
 import { clusterToWire, viewToWire } from '../admin/wire-view.ts';
 import type { PeerBuilds } from '../peers/peer-builds.ts';
@@ -75,9 +77,7 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     return json(status, { ...body, master, epoch, reason });
   }
 
-  function clusterJson() {
-    return toJson(ClusterSchema, clusterToWire(self.cluster, view(), certificates, builds));
-  }
+  const wireOf = (whole: ClusterView) => clusterToWire(self.cluster, whole, certificates, builds);
 
   /** The format of Patroni's `/cluster`, with koi's own data in `cluster`. */
   function answerCluster(): Reply {
@@ -92,7 +92,12 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
       };
     });
     const { cluster: scope } = self;
-    return json(200, { scope, members, pause: whole.maintenance, cluster: clusterJson() });
+    return json(200, {
+      scope,
+      members,
+      pause: whole.maintenance,
+      cluster: toJson(ClusterSchema, wireOf(whole)),
+    });
   }
 
   /** The data of the page, which asks for it every second. */
@@ -102,7 +107,14 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
       .filter(({ from }) => from !== undefined)
       .map((one) => toJson(FailoverSchema, viewToWire(FailoverSchema, one)));
     const [failover, ...earlier] = changes.reverse();
-    return json(200, { asked: self.name, cluster: clusterJson(), failover, earlier });
+    const idle = [whole, ...(whole.groups ?? [])]
+      .flatMap(({ runners }) => runners.flatMap(({ report }) => report?.services ?? []))
+      .filter(({ digests }) => runsOnlyOnMaster(digests));
+    const standingBy = [...new Set(idle.map(({ name }) => name))];
+    const shown = wireOf(whole);
+    shown.warnings = [...newWarnings(shown.warnings, shown.verdict?.findings)];
+    const cluster = toJson(ClusterSchema, shown);
+    return json(200, { asked: self.name, cluster, failover, earlier, standingBy });
   }
 
   return async ({ path, parameters }: HttpQuery): Promise<Reply> => {

@@ -83,6 +83,10 @@ function metricsText(
     'verdict_impact',
     groups.flatMap((group) => impactSamples(group, group.labels)),
   );
+  add(
+    'verdict_reason',
+    groups.flatMap((group) => reasonSamples(group, group.labels)),
+  );
   const ready = each(({ blocked }) => blocked.length === 0);
   add('failover_possible', ready);
   const takeovers = groups.flatMap(({ takeover, labels }): Sample[] =>
@@ -144,6 +148,22 @@ function verdictSamples(view: ClusterView, ofGroup: Labels): readonly Sample[] {
 function impactSamples(view: ClusterView, ofGroup: Labels): readonly Sample[] {
   const present = verdictOf(view).impact;
   return IMPACTS.map((impact) => [impact === present, { ...ofGroup, impact }]);
+}
+
+function reasonSamples(view: ClusterView, ofGroup: Labels): readonly Sample[] {
+  const all = verdictOf(view).findings.map(
+    ({ code, impact, host: subject = '', service = '' }) => ({
+      ...ofGroup,
+      code,
+      impact,
+      subject,
+      service,
+    }),
+  );
+  // Prometheus refuses two samples with the same labels.
+  return [...new Map(all.map((labels) => [JSON.stringify(labels), labels])).values()].map(
+    (labels) => [1, labels],
+  );
 }
 
 function replicaSamples(

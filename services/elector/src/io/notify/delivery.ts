@@ -39,8 +39,10 @@ export interface Delivery {
  */
 export async function deliver(notice: Notice, to: Receiver): Promise<Delivery> {
   if (to.kind === 'webhook') return await postTo(notice, to.url, fileOfReceiver(to));
-  const fields = Object.entries(notice).map(([name, value]) => {
-    return [`KOI_${name.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`, String(value)];
+  const fields = Object.entries(notice).flatMap(([name, value]) => {
+    // A list could exceed the size that one variable may have.
+    if (Array.isArray(value)) return [];
+    return [[`KOI_${name.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`, String(value)]];
   });
   const { end, output } = await run([to.file], notice, Object.fromEntries(fields));
   return { failure: end === 0 ? undefined : `${to.file} ${describeEnd(end)}`, answer: output };

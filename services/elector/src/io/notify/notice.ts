@@ -1,12 +1,12 @@
 // Turns an event of the timeline into a notification.
 import { type Duration, describeLowerBound } from '@koi/lib/base/time';
-import type { Impact } from '@koi/lib/protocol/verdict-impact';
 import type { Decision } from '../../core/facts/charter.ts';
+import type { ShownReason } from '../../core/facts/reason.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
-import type { ClusterView } from '../../core/facts/view.ts';
+import type { ClusterView, Verdict } from '../../core/facts/view.ts';
 import { failovers, failoversOf, ofGroup } from '../../core/timeline/failovers.ts';
 import { type Topic, transitionOf } from '../../core/timeline/protection-events.ts';
-import { impactIn } from './loss-text.ts';
+import { wholeVerdictOf } from '../../core/views/verdict.ts';
 import { failoverText, topicText } from './people-text.ts';
 
 /** The JSON that is posted, or written to a program's standard input. Chat servers show `text`. */
@@ -23,7 +23,10 @@ export interface Notice {
   /** The service group of the event. Absent for services in no group, and for events of the whole cluster. */
   readonly group?: string;
   /** For `unprotected`: what that means for the users. */
-  readonly impact?: Impact;
+  readonly impact?: string;
+  /** Only for people: the verdict at the moment of sending, and its reasons. */
+  readonly verdict?: Verdict['state'];
+  readonly reasons?: readonly (Omit<ShownReason, 'since'> & { readonly since?: string })[];
   /** For a failover: the old master, whether an administrator wanted the change, and how long there was no master. */
   readonly from?: string;
   readonly planned?: boolean;
@@ -70,8 +73,10 @@ export function noticeForPeople(
 ): Notice | undefined {
   const turn = transitionOf(event, events);
   if (turn !== undefined) {
-    const impact = turn === CHANGE.unprotected ? impactIn(event.text) : undefined;
-    return { ...notice(turn, topicText(event, view()), event, cluster), ...(impact && { impact }) };
+    const { impact } = event;
+    const present = view();
+    const told = notice(turn, topicText(event, present), event, cluster);
+    return { ...told, ...(impact && { impact }), ...verdictFields(present) };
   }
   const change = changeEndedBy(event, events);
   if (change === undefined || change.planned) return undefined;
@@ -84,7 +89,16 @@ export function noticeForPeople(
   const present = view();
   const report = failoversOf(present).find(({ epoch }) => epoch === event.epoch);
   const sentence = report === undefined ? headline : failoverText(headline, report, present);
-  return failoverNotice(change, sentence, event, cluster);
+  return { ...failoverNotice(change, sentence, event, cluster), ...verdictFields(present) };
+}
+
+function verdictFields(view: ClusterView): Pick<Notice, 'verdict' | 'reasons'> {
+  const { state, findings } = wholeVerdictOf(view);
+  const reasons = findings.map(({ since, ...reason }) => ({
+    ...reason,
+    ...(since !== undefined && { since: new Date(since).toISOString() }),
+  }));
+  return { verdict: state, reasons };
 }
 
 /**

@@ -43,11 +43,9 @@ function sentences(...parts: readonly (string | false | undefined)[]): string {
 
 /** Says in a clause whether the group's services are up. During an outage, it has the cause and the remedy. */
 function describePresent(group: ClusterView): string {
-  const { state, text } = outageStateOf(group);
+  const { state, outage } = outageStateOf(group);
   if (state === 'unknown') return 'maintenance is on';
-  return state === 'good'
-    ? `${group.master} is serving`
-    : text.replace(/^down/, 'the services are DOWN');
+  return state === 'good' ? `${group.master} is serving` : `the services are DOWN: ${outage}`;
 }
 
 /** Returns the message about an event that changes the state of a topic. */

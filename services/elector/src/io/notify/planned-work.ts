@@ -45,7 +45,12 @@ export class PlannedWork {
     elapsed: Duration,
     after: Duration,
   ): boolean {
-    const { mainReason, runners, master, target } = view;
+    const {
+      reasons: [mainReason],
+      runners,
+      master,
+      target,
+    } = view;
     this.#protectedFor = mainReason === undefined ? this.#protectedFor + elapsed : 0;
     if (this.#protectedFor > after) this.#isUnderWay = false;
     this.#readEvents(events);

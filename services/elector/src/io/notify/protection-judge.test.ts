@@ -1,10 +1,12 @@
 // Tests after which histories people hear that the protection is lost, or is back.
+
 import { describeLeftover } from '@koi/lib/protocol/leftover';
 import type { RunnerState, ServiceReport } from '@koi/lib/protocol/report';
 import { downReportOf, reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import type { Check } from '@koi/lib/protocol/service-health';
 import test from 'ava';
 import type { Decision } from '../../core/facts/charter.ts';
+import { planned, reasonFrom, unplanned } from '../../core/facts/reason.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
 import { emptyView } from '../admin/admin-stage.fixture.ts';
 import { leaderReportsReturn, ProtectionJudge } from './protection-judge.ts';
@@ -23,8 +25,12 @@ const REMEDY = '. Remedy: fix that on a, or move the services to b with "koi-adm
 type Part = Partial<ClusterView>;
 
 const READY: Part = {};
-const LOST: Part = { mainReason: { text: 'b does not answer', planned: false } };
-const PLANNED: Part = { mainReason: { text: 'maintenance is on', planned: true } };
+const LOST: Part = {
+  reasons: [reasonFrom('no-failover', unplanned('not-responding', 'b does not answer'))],
+};
+const PLANNED: Part = {
+  reasons: [reasonFrom('no-failover', planned('maintenance', 'maintenance is on'))],
+};
 const NO_LEADER: Part = { ...LOST, leader: undefined };
 const EMPTY: Part = { runners: [] };
 const DOWN: Part = { ...LOST, master: undefined };
@@ -133,7 +139,7 @@ const BROKEN_EVERYWHERE: Part = {
     { ...withShop(downReportOf('shop')), name: 'b', state: 'standby' },
   ],
   blocked: [crashOn('b')],
-  mainReason: { text: crashOn('b'), planned: false },
+  reasons: [reasonFrom('no-failover', unplanned('check-failed', crashOn('b'), { host: 'b' }))],
 };
 
 /** The cluster is not protected, and b is in this state after its last report. */

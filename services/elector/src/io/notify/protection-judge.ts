@@ -143,7 +143,7 @@ export class ProtectionJudge {
         );
       const work = this.#work.getOrInsertComputed(group.name, () => new PlannedWork());
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
-      return standings.map(([topic, { state, text }]) => {
+      return standings.map(([topic, { state, text, impact }]) => {
         const isEnding = topic === TOPICS.outage && isPromoting(group);
         const isExpected = topic === TOPICS.outage && (isAtWork || isSwitching(group));
         // Clients notice an outage, whatever work has led to it.
@@ -159,6 +159,7 @@ export class ProtectionJudge {
           group: group.name,
           topic,
           text,
+          impact,
           lasting,
           last: lastTopicEvent(topic, decisions, group.name),
         };
@@ -221,11 +222,12 @@ function isSwitching({ master, target }: ClusterView): boolean {
   return target !== undefined && target !== master;
 }
 
-type Wording = Pick<ProtectionChange, 'rule' | 'text'>;
+type Wording = Pick<ProtectionChange, 'rule' | 'text' | 'impact'>;
 
 interface Judged {
   readonly topic: Topic;
   readonly text: string;
+  readonly impact: TopicState['impact'];
   readonly lasting: 'good' | 'bad' | undefined;
   readonly last: Decision | undefined;
 }
@@ -234,11 +236,11 @@ interface Judged {
  * Returns the event to record if the lasting state differs from the recorded one. Without an event a group counts as
  * unprotected, and as good in all other topics.
  */
-function changeOf({ topic, text, lasting, last }: Judged): Wording | undefined {
+function changeOf({ topic, text, impact, lasting, last }: Judged): Wording | undefined {
   const known = last?.rule ?? (topic === TOPICS.protection ? topic.bad : topic.good);
   return lasting === undefined || topic[lasting] === known
     ? undefined
-    : { rule: topic[lasting], text };
+    : { rule: topic[lasting], text, ...(impact && { impact }) };
 }
 
 const STILL = {

@@ -1,25 +1,38 @@
 // Says for each topic that people hear of how a group of services stands at this moment.
 import { isComplete } from '@koi/lib/protocol/report';
+import { type Impact, MEANINGS } from '@koi/lib/protocol/verdict-impact';
 import {
   awaitedAnswer,
   checksAgainst,
   containedOutages,
   describeFailedChecks,
+  failedChecks,
 } from '../../core/choice/failed-checks.ts';
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { verdictOf } from '../../core/views/verdict.ts';
-import { describeLoss } from './loss-text.ts';
 
 export interface TopicState {
   /** With `unknown`, the state that was last reported remains. */
   readonly state: 'good' | 'planned' | 'bad' | 'unknown';
   /** The message, if this state lasts. */
   readonly text: string;
+  /** For a lack of protection: what it means for the users. */
+  readonly impact?: Impact;
+  /** For an outage: its cause and remedy, which the text has too. */
+  readonly outage?: string;
 }
 
-function isPlanned({ mainReason, restart, runners }: ClusterView): boolean {
+function withRemedy(cause: string, remedy: string | undefined): string {
+  return remedy === undefined ? cause : `${cause}. Remedy: ${remedy}`;
+}
+
+function outageState(isMeant: boolean, outage: string): TopicState {
+  return { state: isMeant ? 'planned' : 'bad', text: `down: ${outage}`, outage };
+}
+
+function isPlanned({ reasons, restart, runners }: ClusterView): boolean {
   if (runners.some((one) => one.state === 'live' && restartsService(one))) return true;
-  return mainReason?.planned === true || (restart !== undefined && restart.step !== 'over');
+  return reasons[0]?.planned === true || (restart !== undefined && restart.step !== 'over');
 }
 
 function masterOf({ runners, master }: ClusterView) {
@@ -34,13 +47,18 @@ function restartsService({ state, report }: RunnerView): boolean {
 /** F4: whether the standbys only fail in the services that are down on the master, too. That is one piece of news. */
 function isBlockedByOutage(view: ClusterView): boolean {
   const down = containedOutages(masterOf(view)?.report).map(({ service }) => service);
-  const shared = view.runners.map(({ name, report }) =>
-    describeFailedChecks(
-      name,
-      containedOutages(report).filter(({ service }) => down.includes(service)),
-    ),
+  const isShared = (host: string | undefined) => {
+    const { report = { services: [] } } = view.runners.find(({ name }) => name === host) ?? {};
+    return (
+      containedOutages(report).length > 0 &&
+      failedChecks(report).every(({ service }) => down.includes(service))
+    );
+  };
+  const { reasons } = view;
+  return (
+    reasons.length > 0 &&
+    reasons.every(({ code, host }) => code === 'check-failed' && isShared(host))
   );
-  return view.blocked.length > 0 && view.blocked.every((reason) => shared.includes(reason));
 }
 
 /**
@@ -48,13 +66,18 @@ function isBlockedByOutage(view: ClusterView): boolean {
  * `isNew`: the group has never been protected.
  */
 export function protectionStateOf(view: ClusterView, isNew: boolean): TopicState {
-  const { mainReason, impact = 'no-failover', successor = 'another host', master, runners } = view;
+  const {
+    reasons: [main],
+    successor = 'another host',
+    master,
+    runners,
+  } = view;
   if (isBlockedByOutage(view)) return { state: 'unknown', text: '' };
-  if (mainReason !== undefined)
-    return {
-      state: isPlanned(view) ? 'planned' : 'bad',
-      text: describeLoss(impact, mainReason),
-    };
+  if (main !== undefined) {
+    const { impact, cause, remedy } = main;
+    const text = `no longer protected: ${MEANINGS[impact]}. Cause: ${withRemedy(cause, remedy)}`;
+    return { state: isPlanned(view) ? 'planned' : 'bad', text, impact };
+  }
   const holder = runners.find(({ name }) => name === master);
   // The standby may be about to take over, and then has none of its own.
   if (holder?.state === 'disconnected') return { state: 'unknown', text: '' };
@@ -76,11 +99,7 @@ export function protectionStateOf(view: ClusterView, isNew: boolean): TopicState
 export function outageStateOf(view: ClusterView): TopicState {
   const { maintenance, manual, master, waiting, runners } = view;
   const { state, reason, remedy } = verdictOf(view);
-  if (state === 'down')
-    return {
-      state: maintenance ? 'planned' : 'bad',
-      text: `down: ${reason}${remedy ? `. Remedy: ${remedy}` : ''}`,
-    };
+  if (state === 'down') return outageState(maintenance, withRemedy(reason, remedy));
   // No script runs, so koi sees nothing.
   if (maintenance) return { state: 'unknown', text: '' };
   const holder = masterOf(view);
@@ -91,10 +110,8 @@ export function outageStateOf(view: ClusterView): TopicState {
     master === undefined
       ? 'nobody is master'
       : `the master ${master} is not running its services${awaitedAnswer(holder?.report)}`;
-  return {
-    state: isMeant || (holder && restartsService(holder)) ? 'planned' : 'bad',
-    text: `down: ${cause}${waiting && `. koi is waiting: ${waiting}`}`,
-  };
+  const isRestart = holder !== undefined && restartsService(holder);
+  return outageState(isMeant || isRestart, `${cause}${waiting && `. koi is waiting: ${waiting}`}`);
 }
 
 /**

@@ -83,7 +83,7 @@ function ruleCodec<Known extends string>(): w.Codec<Known | UnknownRule, string>
 }
 
 /** The fields that only the events of certain rules have. */
-type DetailField = 'lostLease' | 'service' | 'choiceReason' | 'silence';
+type DetailField = 'lostLease' | 'service' | 'choiceReason' | 'silence' | 'impact';
 
 const event = w.message('event', {
   number: w.count,
@@ -109,14 +109,16 @@ const details = w.message('event', {
   service: w.maybe(w.text),
   choiceReason: w.maybe(w.text),
   silence: w.maybe(w.duration),
+  impact: w.maybe(w.text),
 } satisfies w.Table<Pick<Decision, DetailField>>);
 
 /** Adds the fields that only some events have. If an event was stored without them, they are parsed from its text. */
 function withDetails(found: Decision, wire: Event): Decision {
-  const { lostLease, service, choiceReason, silence } = details.fromWire(wire);
+  const { lostLease, service, choiceReason, silence, impact } = details.fromWire(wire);
   const { rule, text, subject, epoch } = found;
   const dated = silence === undefined ? found : { ...found, silence };
   if (rule === CHANGE.notHeard) return dated;
+  if (impact !== undefined) return { ...found, impact };
   if (rule === CHANGE.leaseLost) return { ...dated, lostLease: lostLease ?? lostLeaseIn(text) };
   if (rule === CHANGE.inSync) return { ...found, service: service ?? serviceIn(text) };
   if (!isChoice(found)) return found;
@@ -151,6 +153,7 @@ const role = {
   manual: w.flag,
   target: w.maybeName,
   forced: w.flag,
+  returnTo: w.maybeName,
   master: w.maybeName,
   masterSession: w.maybeName,
   masterBoot: bootCodec,

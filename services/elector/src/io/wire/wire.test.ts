@@ -70,6 +70,7 @@ const plainCharter: fc.Arbitrary<Charter> = fc.record({
   maintenanceAcknowledged: count,
   manual: fc.boolean(),
   forced: fc.boolean(),
+  returnTo: fc.constantFrom('a', undefined),
   target: maybeName,
   master: maybeName,
   masterSession: maybeName,

@@ -1,6 +1,7 @@
 // K2, K3: decides when the checks `status.master` and `status.standby` run, and when their failure is the service's.
 // They run next to the scripts, so no script waits for one. Reporting a failure does no harm, and is done early. Acting
 // on it ends a running application, and so waits until nothing else explains it.
+
 import type { CheckedRole } from '@koi/lib/base/service-action';
 import { type Duration, earliest, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Member } from '@koi/lib/protocol/bulletin';
@@ -10,6 +11,7 @@ import type { CheckResult, PastFailure } from '../facts/input.ts';
 import { checkTimesOf, type RunnerOptions } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
+import { withLastLine } from './script-outcome.ts';
 import type { Service } from './service.ts';
 import type { Supervision } from './supervision.ts';
 import { isApplication } from './user-services.ts';
@@ -51,6 +53,9 @@ export class ApplicationChecks {
     for (const service of this.#supervision.services) {
       const { check, state, aim } = service;
       const role = checkedRoleOf(service);
+      // Without a check, running steadily as master is the proof of a repair.
+      if (role === undefined && service.isServing && service.restarts.failure === '')
+        check.forgetFailure();
       const mayRun = this.#mayRun && role !== undefined && state === aim;
       if (role !== check.role || !mayRun) this.#cancel(service);
       if (role !== check.role) check.reset(role);
@@ -177,6 +182,13 @@ export class ApplicationChecks {
     if (check.problem && now - check.failingSince >= REMEMBERED_AFTER) check.rememberFailure(now);
   }
 
+  /** M19: remembers any failure of an application just after a switchover, as if it were one of its check. */
+  onFailedTrial({ service: name, text, output }: ServiceFailure, now: Instant): void {
+    const service = this.#supervision.services.find((one) => one.name === name);
+    if (service?.wanted !== 'promoted' || service.hasData || service.probation) return;
+    service.check.rememberFailure(now, service.check.problem || withLastLine(text, output));
+  }
+
   /**
    * The failures to remember across a reboot. Without `same`, koi could not notice a repair, so a reboot counts as one.
    */
@@ -215,7 +227,7 @@ export class ApplicationChecks {
       if (isOutage && found?.isOptional) {
         found.restarts.fail(problem, true, this.#options.recovery.reset, now);
         found.restarts.installation = installation;
-      } else if (!isOutage && found?.statusRule.master !== undefined) {
+      } else if (!isOutage && found !== undefined) {
         found.check.pastFailure = problem;
         found.check.installation = installation;
       }

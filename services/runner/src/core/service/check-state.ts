@@ -50,9 +50,9 @@ export class CheckState {
     return { stage, role, problem, pastFailure, ...(installation && { installation }) };
   }
 
-  /** K2: remembers the present problem for the time when this host is a standby again. */
-  rememberFailure(now: Instant): void {
-    this.pastFailure = this.problem ?? '';
+  /** K2, M19: remembers a problem for the time when this host is a standby again. */
+  rememberFailure(now: Instant, problem = this.problem ?? ''): void {
+    this.pastFailure = problem;
     this.failedAt = now;
     this.installation = undefined;
   }

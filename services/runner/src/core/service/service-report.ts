@@ -104,6 +104,10 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
     const text = `it has never worked on this host, so the other services keep running without it: ${cause}`;
     checks.push({ name: PROBATION_CHECK, result: 'failed', text });
   }
+  if (service.objection !== '' && service.promoted && probation === undefined) {
+    const text = `koi cannot tell whether it is running: ${service.objection}`;
+    checks.push({ name: 'supervised', result: 'failed', text, prevents: 'serving' });
+  }
   const outage = probation ? undefined : outageOf(service);
   if (outage !== undefined)
     checks.push({ name: RUNNING_CHECK, result: 'failed', text: outage, prevents: 'serving' });

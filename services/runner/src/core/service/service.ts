@@ -165,7 +165,7 @@ export class Service {
       ...(this.probation && { probation: this.probation.record }),
       ...(this.takedownTimes && { takedownTimes: this.takedownTimes }),
       ...(restarts && { restarts }),
-      ...(this.hasChecks && { check: this.check.record }),
+      ...((this.hasChecks || this.check.pastFailure !== '') && { check: this.check.record }),
       ...(this.hasData && { hasData: true }),
       ...(this.held && { held: this.held }),
       ...(this.suspendFor && { suspendFor: this.suspendFor }),

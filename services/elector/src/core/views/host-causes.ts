@@ -1,7 +1,5 @@
-// Says in one sentence why a host could not take over, and what to do about it. Notifications show only this sentence,
-// so it names one host and one cause.
+// Says in one sentence why a host could not take over, and what to do about it.
 import { isEssential } from '@koi/lib/protocol/report';
-import type { Impact } from '@koi/lib/protocol/verdict-impact';
 import { rejectionOf } from '../choice/eligibility.ts';
 import {
   describeFailedChecks,
@@ -10,14 +8,7 @@ import {
 } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
-import type { MainReason } from '../facts/view.ts';
-
-/** A reason against READY: its full text, its short form, and what it means for the users. */
-export interface Finding {
-  readonly text: string;
-  readonly short: MainReason;
-  readonly impact: Impact;
-}
+import { type Cause, planned, type ReasonCode, unplanned } from '../facts/reason.ts';
 
 /** These hosts are not meant to take over, so they are never the cause. */
 const BYSTANDERS: readonly Rejection['rule'][] = ['passive', 'read-replica'];
@@ -43,26 +34,24 @@ const REMEDIES: Partial<Record<Rejection['rule'], (host: string) => string>> = {
     `wait until ${host} has caught up. "koi-admin get-cluster" shows its progress`,
 };
 
-/** Creates a reason against a failover that no administrator has intended. */
-export function unplanned(text: string, remedy?: string): MainReason {
-  return { text, planned: false, ...(remedy && { remedy }) };
-}
+const CODES: Partial<Record<Rejection['rule'], ReasonCode>> = {
+  'not-heard': 'not-responding',
+  'lacks-service': 'service-missing',
+  'not-in-sync': 'not-in-sync',
+};
 
-/** Creates a reason against a failover that an administrator has caused on purpose. */
-export function planned(text: string, remedy?: string): MainReason {
-  return { text, planned: true, ...(remedy && { remedy }) };
-}
-
-/** Creates the unplanned reason against a failover that a check fails on a host. */
-export function failedCheckOn(host: string, check: FailedCheck): MainReason {
-  return unplanned(describeFailedChecks(host, [check]) ?? '');
+/** Creates the cause that a check fails on a host, or has no result there. */
+export function failedCheckOn(host: string, check: FailedCheck): Cause {
+  const code = check.untried ? 'check-unknown' : 'check-failed';
+  const cause = describeFailedChecks(host, [check]) ?? '';
+  return unplanned(code, cause, { host, service: check.service, check: check.name });
 }
 
 /**
  * Returns one short sentence on why a runner cannot be elected. Undefined if it can be, or is not meant to take over: a
  * passive host or a read replica.
  */
-export function unelectable(host: string, input: RuleInput): MainReason | undefined {
+export function unelectable(host: string, input: RuleInput): Cause | undefined {
   const rule = rejectionOf(host, input)?.rule;
   if (rule === undefined || BYSTANDERS.includes(rule)) return undefined;
   const report = input.roster.get(host)?.report;
@@ -71,31 +60,28 @@ export function unelectable(host: string, input: RuleInput): MainReason | undefi
   if (input.charter.stopped.includes(host)) return stoppedHost(host, input.charter);
   const predicate = PREDICATES[rule];
   const remedy = REMEDIES[rule]?.(host);
+  const code = CODES[rule] ?? 'not-electable';
   if (predicate !== undefined && rule !== 'not-in-sync')
-    return unplanned(`${host} ${predicate}`, remedy);
+    return unplanned(code, `${host} ${predicate}`, { host, remedy });
   const failed = report?.services.filter(isEssential).find(({ failure }) => failure !== '');
   if (failed !== undefined)
-    return unplanned(
-      `${failed.name} has failed on ${host}: ${failed.failure}`,
-      `fix the problem that "koi-admin failures ${host}" shows, then run "koi-admin recover ${host}"`,
-    );
+    return unplanned('service-failed', `${failed.name} has failed on ${host}: ${failed.failure}`, {
+      host,
+      service: failed.name,
+      remedy: `fix the problem that "koi-admin failures ${host}" shows, then run "koi-admin recover ${host}"`,
+    });
   const check = report && explainingCheck(report);
   if (check !== undefined) return failedCheckOn(host, check);
-  return unplanned(`${host} ${predicate ?? 'is not ready to take over'}`, remedy);
+  return unplanned(code, `${host} ${predicate ?? 'is not ready to take over'}`, { host, remedy });
 }
 
-/** Creates the planned reason against a failover that an administrator has stopped a host. */
-export function stoppedHost(host: string, charter: Charter): MainReason {
-  return planned(
-    `an administrator has stopped ${host}`,
-    `run ${commandFor(charter, `start ${host}`)}`,
-  );
+/** Creates the cause that an administrator has stopped a host. */
+export function stoppedHost(host: string, charter: Charter): Cause {
+  const remedy = `run ${commandFor(charter, `start ${host}`)}`;
+  return planned('stopped', `an administrator has stopped ${host}`, { host, remedy });
 }
 
-/**
- * Returns the first unplanned reason, since a failure matters more than planned work, or else the first reason.
- * Undefined for an empty list.
- */
-export function mainReasonAmong(reasons: readonly MainReason[]): MainReason | undefined {
-  return reasons.find((reason) => !reason.planned) ?? reasons[0];
+/** Returns the first unplanned cause, since a failure matters more than planned work, or else the first one. */
+export function mainCauseAmong(causes: readonly Cause[]): Cause | undefined {
+  return causes.find((cause) => !cause.planned) ?? causes[0];
 }

@@ -1,9 +1,12 @@
 // Tests the one short sentence that says why a cluster is not protected.
+
 import type { Report } from '@koi/lib/protocol/report';
 import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
+import { setOf } from '../choice/rule-input.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
 import { needing, type Runners, RunningCluster } from '../mastership/running-cluster.fixture.ts';
+import { verdictOf } from './verdict.ts';
 
 const PASSIVE: Partial<Report> = { mode: 'passive' };
 const checks = [{ name: 'disk', result: 'failed', text: 'it is full: make room' }] as const;
@@ -67,11 +70,36 @@ const CASES: readonly (readonly [string, Runners, Partial<Charter>, string, 'pla
 
 for (const [title, runners, charter, text, planned] of CASES) {
   test(`the main reason for ${title}`, (t) => {
-    const { mainReason } = new RunningCluster(runners, charter).view;
-    t.like(mainReason, { text, planned: planned !== undefined });
+    const { reasons } = new RunningCluster(runners, charter).view;
+    t.like(reasons[0], { cause: text, planned: planned !== undefined });
   });
 }
 
 test('a cluster that is READY has no main reason', (t) => {
-  t.is(new RunningCluster({ p: PASSIVE, s: {} }).view.mainReason, undefined);
+  t.deepEqual(new RunningCluster({ p: PASSIVE, s: {} }).view.reasons, []);
+});
+
+test('a reason has its code, host, service and age as fields', (t) => {
+  const cluster = new RunningCluster({ s: FULL });
+  cluster.run(6_000, { s: FULL });
+  const { findings } = verdictOf(cluster.view);
+  const began = cluster.view.decisions.find(({ rule }) => rule === 'check-failed');
+  t.like(findings, [
+    { code: 'check-failed', host: 's', service: 'db', check: 'disk', since: began?.at ?? -1 },
+  ]);
+  t.is(findings.length, 1);
+});
+
+test('a check without a result is not called failed', (t) => {
+  const pending = [serviceReportOf('db', { checks: [{ ...checks[0], untried: true }] })];
+  t.is(new RunningCluster({ s: { services: pending } }).view.reasons[0]?.code, 'check-unknown');
+});
+
+test('one cause with two consequences is one finding', (t) => {
+  const inSync = [setOf(['r', 's'], { service: 'db' })];
+  const { view } = new RunningCluster({ p: PASSIVE }, { runners: ['p', 'r', 's'], inSync });
+  const silent = verdictOf(view).findings.filter(({ host }) => host === 's');
+  t.like(silent, [{ code: 'not-responding', cause: 's is not responding' }]);
+  t.is(silent.length, 1);
+  t.is(silent[0]?.details.length, 2);
 });
