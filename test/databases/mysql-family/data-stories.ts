@@ -112,6 +112,20 @@ export function testData(kind: ServerKind): void {
     trial.sql(a, 'truncate shop.deed');
   });
 
+  test('a server that has run without koi is refused even if its configuration has GTIDs', async (t) => {
+    const trial = await MysqlTrial.openFor(t, kind);
+    trial.configure(
+      'b',
+      'log_bin = own\nloose-gtid_mode = ON\nloose-enforce_gtid_consistency = ON',
+    );
+    await trial.settle();
+    trial.run('b', 'stop');
+    const stop = await trial.startByHand('b');
+    trial.sql('b', "set sql_log_bin = 0; insert into shop.deed values ('only here')");
+    await stop();
+    t.regex(trial.run('b', 'start').said, /without koi, and may have changes/);
+  });
+
   test('a binary log that is named after the host keeps its name on a renamed host', async (t) => {
     const trial = await MysqlTrial.openFor(t, kind);
     const rename = (name: string) => {

@@ -19,7 +19,6 @@ import {
   defaultOptions,
   leavesLogUnnamed,
   logWarning,
-  optionNamed,
   type ServerOption,
 } from '../core/server-options.ts';
 import { addressesIn } from '../server/bind-addresses.ts';
@@ -149,15 +148,13 @@ async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> 
 }
 
 /**
- * Throws if the cluster's data may have writes without GTIDs. No other host has those, so only an administrator may
- * order the copy that removes them.
+ * Throws if a server has run on the cluster's data without koi. Whatever its configuration says, an option or a session
+ * may have turned the binary log off. No other host has such writes, so only an administrator may order the copy that
+ * removes them.
  */
-function refuseUnloggedWrites(instance: MysqlInstance, configured: readonly ServerOption[]): void {
-  const { role, invocation, places, dialect, data } = instance;
-  const hasGtids =
-    dialect.name === 'MariaDB' || /^on$/i.test(optionNamed(configured, 'gtid-mode')?.value ?? '');
-  if (role?.cluster !== invocation.value || (hasGtids && places.binaryLog !== '')) return;
-  if (!hasRunWithoutKoi(instance)) return;
+function refuseUnloggedWrites(instance: MysqlInstance): void {
+  const { role, invocation, data } = instance;
+  if (role?.cluster !== invocation.value || !hasRunWithoutKoi(instance)) return;
   throw new Error(
     `a server has run in ${data} without koi, and may have changes that no other host has. ` +
       `If nothing was changed there, run: rm ${instance.inData(START_TRACE)}; koi-admin recover ` +
@@ -199,7 +196,7 @@ export async function launchServer(
   const [configured, hasLog] = [await optionsOf(settings, dialect), places.binaryLog !== ''];
   const warning = logWarning(configured, hasLog);
   if (warning !== undefined && instance.role === undefined) task.say(`warning: ${warning}`);
-  refuseUnloggedWrites(instance, configured);
+  refuseUnloggedWrites(instance);
   refuseUnclearLog(instance, configured);
   await server.beforeStart(options, task);
   await instance.admitted.refresh();
