@@ -81,8 +81,9 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     if (isPaired(device)) resource.notePairedSize();
     else if (isStarted && hasCopy) this.#requestStatus();
     const { epoch, value } = this.#invocation;
-    const { current: invited = '', owners = [] } = invitationIn(value) ?? {};
+    const { current: invited = '', owners = [], ranges = [] } = invitationIn(value) ?? {};
     const own = mounted ? this.#survey.ownersOf(settings.directory, epoch, owners) : undefined;
+    const compared = hasCopy && !mounted ? this.#survey.compare(owners, ranges) : undefined;
     return {
       volume: settings,
       isStarted,
@@ -100,8 +101,9 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       link: marks.includes('unverified') ? resource.sockets : '',
       connectsAs: deepEqual(link, this.#linkOf(invited)) ? invited : '',
       connectsTo: link.peerName,
-      owners: own?.owners,
-      strangers: hasCopy && !mounted ? this.#survey.strangersAmong(owners) : (own?.strangers ?? []),
+      surveyed: own && { owners: own.owners, ranges: own.ranges },
+      strangers: (own ?? compared)?.strangers ?? [],
+      differingRanges: compared?.differingRanges ?? [],
       hasPassword: this.#call.password !== '',
       volumeBytes,
       hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,

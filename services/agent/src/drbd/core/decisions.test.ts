@@ -16,8 +16,10 @@ const INVITATION: Invitation = {
   count: 7,
   block: 9,
   owners: [],
+  ranges: [],
 };
 const GIT = { table: 'passwd', name: 'git', number: 104 } as const;
+const RANGE = { table: 'passwd', from: 1_000, to: 1_450, digest: 'abc' } as const;
 const PAIRED: DeviceState = {
   connection: 'Connected',
   role: 'Primary',
@@ -57,8 +59,9 @@ const SERVING: DrbdSnapshot = {
   link: '',
   connectsAs: 'X',
   connectsTo: 'b',
-  owners: undefined,
+  surveyed: { owners: [], ranges: [] },
   strangers: [],
+  differingRanges: [],
   hasPassword: true,
   volumeBytes: 1_000,
   hasDeviceGrown: false,
@@ -572,13 +575,23 @@ const ROWS: Readonly<Record<string, Row>> = {
   ],
   'V11: the master stores the owners of its files': [
     {},
-    { owners: [GIT] },
-    { keep: `${invitationText(INVITATION)} passwd:git:104` },
+    { surveyed: { owners: [GIT], ranges: [RANGE] } },
+    { keep: `${invitationText(INVITATION)} passwd:git:104 passwd/1000-1450/abc` },
   ],
   'V11: it keeps them until it has looked itself': [
-    inviting({ owners: [GIT] }),
+    inviting({ owners: [GIT], ranges: [RANGE] }),
+    { surveyed: undefined },
+    { keep: undefined, failed: '' },
+  ],
+  'V11: koi is not ready before it knows the owners': [
     {},
-    { keep: undefined },
+    { surveyed: undefined },
+    { failed: 'same-owners' },
+  ],
+  'V11: a standby with other accounts in a range is not ready': [
+    ON_STANDBY,
+    { ...secondary(), differingRanges: [RANGE] },
+    { ending: 'standby', failed: 'same-owners' },
   ],
   'V11: a standby with other numbers is not ready': [
     ON_STANDBY,

@@ -3,7 +3,7 @@
 import { JUST_CREATED } from '@koi/lib/services/drbd-volume';
 import { type DeviceState, type Generation, isComplete, NO_BASE } from './device-state.ts';
 import type { Mark } from './marks.ts';
-import { type Owner, ownersIn, ownerText } from './owners.ts';
+import { type Owner, type OwnerRange, ownersIn, ownerText, rangesIn, rangeText } from './owners.ts';
 
 /** A counter on the volume, which the master raises each second (V4). */
 export interface Stamp {
@@ -20,11 +20,13 @@ export interface Invitation extends Generation {
   /** The block of the volume that holds the stamp. */
   readonly block: number;
   readonly owners: readonly Owner[];
+  readonly ranges: readonly OwnerRange[];
 }
 
-export function invitationText({ epoch, current, base, count, block, owners }: Invitation): string {
+export function invitationText(invitation: Invitation): string {
+  const { epoch, current, base, count, block, owners, ranges } = invitation;
   const terms = `epoch ${epoch} generation ${current} base ${base} count ${count} block ${block}`;
-  return [terms, ...owners.map(ownerText)].join(' ');
+  return [terms, ...owners.map(ownerText), ...ranges.map(rangeText)].join(' ');
 }
 
 /** Parses the stored value, and ignores unknown words at its end. Returns undefined if no master has stored one yet. */
@@ -33,7 +35,7 @@ export function invitationIn(value: string): Invitation | undefined {
     /^epoch (\d+) generation (\w+) base (\w+) count (\d+) block (\d+)/.exec(value) ?? [];
   if (current === undefined || base === undefined) return undefined;
   const numbers = { epoch: Number(epoch), count: Number(count), block: Number(block) };
-  return { ...numbers, current, base, owners: ownersIn(value) };
+  return { ...numbers, current, base, owners: ownersIn(value), ranges: rangesIn(value) };
 }
 
 /** What a disconnected standby knows about its own copy. */

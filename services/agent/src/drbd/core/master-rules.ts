@@ -126,8 +126,8 @@ function wantedInvitation(situation: DrbdSituation): Invitation | undefined {
     return undefined;
   const stored = invitationIn(invocation.value);
   const count = stored?.current === generation.current ? stored.count : stamp.last.count;
-  const owners = situation.owners ?? stored?.owners ?? [];
-  return { ...generation, epoch: invocation.epoch, count, block: stamp.block, owners };
+  const { owners = [], ranges = [] } = situation.surveyed ?? stored ?? {};
+  return { ...generation, epoch: invocation.epoch, count, block: stamp.block, owners, ranges };
 }
 
 /** Whether the cluster has an invitation for the present generation of the data. */

@@ -12,7 +12,10 @@ test('V11: root, dynamic users, unknown numbers and odd names are left out', (t)
 
 test('V11: the owners of a volume with many users fit into the stored value', (t) => {
   const many = Array.from({ length: 500 }, (_, n) => `passwd:${'u'.repeat(29)}${n}:${4e9 + n}`);
-  t.true(ownersIn(many.join(' ')).map(ownerText).join(' ').length < 850);
+  const { owners, unnamed } = ownersOnMaster(`${many.join(' ')} passwd:git:104`, []);
+  t.true(owners.map(ownerText).join(' ').length <= 750);
+  t.like(owners, [{ name: 'git' }]);
+  t.deepEqual(unnamed, [{ table: 'passwd', from: 4e9 + owners.length - 1, to: 4e9 + 499 }]);
 });
 
 test('V11: the remedy names the commands', (t) => {
@@ -30,6 +33,7 @@ test('V11: a new master with other numbers keeps those of the files, until no fi
   }
   t.deepEqual(ownersOnMaster('passwd:git:105', git), {
     owners: ownersIn('passwd:git:105'),
+    unnamed: [],
     strangers: [],
   });
 });

@@ -8,8 +8,19 @@ export interface Owner {
   readonly number: number;
 }
 
-/** The cluster stores at most 1,024 bytes for a service. */
-const OWNERS_MAX = 16;
+/**
+ * Stands for the owners whose names do not fit into the stored value: `digest` sums up all accounts of a table with IDs
+ * in this range.
+ */
+export interface OwnerRange {
+  readonly table: Owner['table'];
+  readonly from: number;
+  readonly to: number;
+  readonly digest: string;
+}
+
+/** The room for owners' names. The cluster stores at most 1,024 bytes for a service. */
+const NAMES_LENGTH_MAX = 750;
 
 /** The IDs in this range belong to systemd's dynamic users and to the user nobody. */
 const DYNAMIC = { from: 61_184, to: 65_535 };
@@ -19,8 +30,8 @@ export function ownerText({ table, name, number }: Owner): string {
 }
 
 /**
- * Parses words such as `passwd:git:104`, and returns each owner once. It skips owners without a name, for which `find`
- * prints the ID instead.
+ * Parses words such as `passwd:git:104`, and returns each owner once. It skips owners that have their ID in place of a
+ * name.
  */
 export function ownersIn(text: string): readonly Owner[] {
   return [...new Set(text.split(/\s+/))]
@@ -32,8 +43,45 @@ export function ownersIn(text: string): readonly Owner[] {
       const isUsual = number > 0 && (number < DYNAMIC.from || number > DYNAMIC.to);
       return isUsual ? [{ table, name, number }] : [];
     })
-    .slice(0, OWNERS_MAX)
     .toSorted((one, other) => ownerText(one).localeCompare(ownerText(other), 'en'));
+}
+
+export function rangeText({ table, from, to, digest }: OwnerRange): string {
+  return `${table}/${from}-${to}/${digest}`;
+}
+
+/** Parses words such as `passwd/1000-1450/9f86d081884c7d65`. */
+export function rangesIn(text: string): readonly OwnerRange[] {
+  return [...text.matchAll(/ (passwd|group)\/(\d+)-(\d+)\/(\w+)/g)].map(
+    ([, table, from, to, digest = '']) => ({
+      table: table === 'group' ? table : 'passwd',
+      from: Number(from),
+      to: Number(to),
+      digest,
+    }),
+  );
+}
+
+/**
+ * Splits owners into those that are stored by name, and the ranges of IDs that the others have. The lowest IDs are
+ * named, since each host numbers its system users on its own.
+ */
+function fitIntoValue(owners: readonly Owner[]) {
+  const ascending = owners.toSorted((one, other) => one.number - other.number);
+  let length = 0;
+  const named = ascending.filter((owner) => {
+    length += ownerText(owner).length + 1;
+    return length <= NAMES_LENGTH_MAX;
+  });
+  const others = Map.groupBy(ascending.slice(named.length), ({ table }) => table);
+  return {
+    owners: ownersIn(named.map(ownerText).join(' ')),
+    unnamed: [...others].map(([table, all]) => ({
+      table,
+      from: all.at(0)?.number ?? 0,
+      to: all.at(-1)?.number ?? 0,
+    })),
+  };
 }
 
 /** Turns words such as `passwd:git:104` into `passwd:104`, even if the owner has no name. */
@@ -42,10 +90,10 @@ function numbersIn(text: string): readonly string[] {
 }
 
 /**
- * Returns the owners that the master should store, and the `strangers` among them, whose IDs are different on this
- * host. `listing` has the files' owners under this host's names, and `renumbered` the stored owners that have a
- * different ID here. This host would attribute their files to somebody else, so their entries stay unchanged until no
- * file has the stored ID.
+ * Returns the owners that the master should store, the ranges of those that remain `unnamed`, and the `strangers`,
+ * whose IDs are different on this host. `listing` has the files' owners under this host's names, and `renumbered` the
+ * stored owners that have a different ID here. This host would attribute their files to somebody else, so their entries
+ * stay unchanged until no file has the stored ID.
  */
 export function ownersOnMaster(listing: string, renumbered: readonly Owner[]) {
   const numbers = numbersIn(listing);
@@ -55,7 +103,7 @@ export function ownersOnMaster(listing: string, renumbered: readonly Owner[]) {
   const isTaken = ({ table, name, number }: Owner) =>
     strangers.some((one) => one.table === table && (one.name === name || one.number === number));
   const all = [...strangers, ...ownersIn(listing).filter((owner) => !isTaken(owner))];
-  return { owners: ownersIn(all.map(ownerText).join(' ')), strangers };
+  return { ...fitIntoValue(all), strangers };
 }
 
 /**
@@ -77,5 +125,16 @@ export function ownerFault(strangers: readonly Owner[], isMaster: boolean): stri
   return (
     `on the volume, ${facts.join(' and ')}. On this host, the IDs are ${effect}, ` +
     `and run ${commands.join(' and ')}. If an ID is already in use, see "Users and groups" in reference/drbd.md`
+  );
+}
+
+/** Returns a message about the first range in which this host's accounts differ from the master's, if there is one. */
+export function rangeFault([range]: readonly OwnerRange[]): string | undefined {
+  if (range === undefined) return undefined;
+  const { table, from, to } = range;
+  return (
+    `the ${table === 'group' ? 'groups' : 'users'} with IDs from ${from} to ${to} differ from the master's, ` +
+    `and some of them own files on the volume. Compare the output of \`getent ${table}\` on both hosts, ` +
+    'and see "Users and groups" in reference/drbd.md'
   );
 }

@@ -7,7 +7,8 @@ import type { Reports } from '../../core/facts/move.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { isAttached, isComparing, isPaired } from './device-state.ts';
 import { type Doubt, doubtAbout, hasCompleteCopy, hasData, hasOutlastedPeer } from './doubts.ts';
-import { ownerFault } from './owners.ts';
+import { invitationIn } from './invitation.ts';
+import { ownerFault, rangeFault } from './owners.ts';
 import { type DrbdSituation, hasCopy, isAlone, peerOf, positionOf } from './snapshot.ts';
 
 /** Interruptions that are shorter than these limits are normal, and are not reported. */
@@ -143,8 +144,20 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
   {
     name: 'same-owners',
     prevents: 'serving',
-    isWarning: isServing,
-    failure: (situation) => ownerFault(situation.strangers, isServing(situation)),
+    result: (situation) => {
+      const { surveyed, strangers, differingRanges, invocation, volume } = situation;
+      const isWarning = isServing(situation);
+      // Until the first survey has ended, the standby has nothing to compare.
+      if (isWarning && surveyed === undefined && !invitationIn(invocation.value)?.owners.length)
+        return {
+          failure: `koi is finding out who owns the files in ${volume.directory}`,
+          untried: true,
+        };
+      return {
+        failure: ownerFault(strangers, isWarning) ?? rangeFault(differingRanges),
+        isWarning,
+      };
+    },
   },
   {
     name: 'size',

@@ -6,7 +6,7 @@ import type { Rule } from '../../core/rules/rule-table.ts';
 import type { DeviceState, Generation } from './device-state.ts';
 import { type Invitation, invitationIn, type Stamp } from './invitation.ts';
 import type { Mark } from './marks.ts';
-import type { Owner } from './owners.ts';
+import type { Owner, OwnerRange } from './owners.ts';
 
 export interface Volume {
   readonly volume: string;
@@ -54,9 +54,11 @@ export interface DrbdSnapshot {
   /** The host for which that connection was configured. */
   readonly connectsTo: string;
   /** V11: on the master, the owners of the files. Undefined: they are not known yet. */
-  readonly owners: readonly Owner[] | undefined;
+  readonly surveyed: Pick<Invitation, 'owners' | 'ranges'> | undefined;
   /** V11: the files' owners that are missing on this host, or have a different ID here. */
   readonly strangers: readonly Owner[];
+  /** V11: on a standby, the stored ranges in which its accounts differ. */
+  readonly differingRanges: readonly OwnerRange[];
   readonly hasPassword: boolean;
   readonly volumeBytes: number;
   /** The device under DRBD is larger than DRBD knows. */
