@@ -174,7 +174,7 @@ test("T5: a standby's pooler that would refuse the clients of the master's fails
   cluster.configure(master, (text) => withClients(text).replace('127.0.0.1', '*'));
   t.regex(
     await untilCheck(standby, 'serves-same-clients', CheckResult.FAILED),
-    /^listen_addr is loopback here, and all addresses on the master's PgBouncer.* max_client_conn$/,
+    /^listen_addr is loopback here, and all addresses on \w+\..* max_client_conn$/,
   );
   cluster.configure(master, (text) => text);
   await cluster.koi.until('no pooler is compared', (view) =>

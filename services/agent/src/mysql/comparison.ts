@@ -70,16 +70,25 @@ export class MysqlComparison {
   #present: RepeatedComparison | undefined;
   /** What the primary reported in the last comparison. */
   #primaryTraits: ServerTraits | undefined;
-  #former: FormerPrimary<ServerTraits> | undefined;
+  readonly #former: FormerPrimary<ServerTraits>;
 
   constructor(instance: MysqlInstance) {
     this.#instance = instance;
+    this.#former = new FormerPrimary(instance, {
+      read: async (host, last) => {
+        const peer = await instance.openPeer(host);
+        const traits = await peer.use((session) => traitsOf(session, instance.dialect));
+        // The predecessor is now a standby with hardly any clients, so its last count as a primary is kept.
+        return { ...traits, connectionsUsed: last?.connectionsUsed ?? Number.POSITIVE_INFINITY };
+      },
+      compare: (host, traits) => this.#differencesFrom(host, traits),
+    });
   }
 
   get checks(): readonly Check[] {
     const { settings, isReadReplica } = this.#instance;
     if (this.#present === undefined)
-      return inheritanceChecks(this.#former?.inheritance, settings.differs, now());
+      return inheritanceChecks(this.#former.inheritance, settings.differs, now());
     const intentions = { differs: settings.differs, isReadReplica };
     return differenceChecks(this.#present.result, intentions, now());
   }
@@ -87,29 +96,15 @@ export class MysqlComparison {
   /** Discards the comparison. Called when the server has stopped. */
   forget(): void {
     this.#present = undefined;
-    this.#former = undefined;
   }
 
   /** Keeps comparing a primary with its predecessor, if it took over with a difference that harms clients. */
   refreshAsPrimary(): void {
-    const instance = this.#instance;
-    if (this.#present !== undefined && this.#primaryTraits !== undefined) {
-      const host = this.#present.primary;
-      this.#former = new FormerPrimary({
-        host,
-        profile: this.#primaryTraits,
-        differences: this.#present.result.differences,
-        read: async ({ connectionsUsed }) => {
-          const peer = await instance.openPeer(host);
-          const traits = await peer.use((session) => traitsOf(session, instance.dialect));
-          // The predecessor is now a standby with hardly any clients, so its last count as a primary is kept.
-          return { ...traits, connectionsUsed };
-        },
-        compare: (traits) => this.#differencesFrom(host, traits),
-      });
-    }
+    const [present, traits] = [this.#present, this.#primaryTraits];
+    if (present !== undefined && traits !== undefined)
+      this.#former.takeOver(present.primary, traits, present.result.differences);
     this.#present = undefined;
-    this.#former?.refresh(instance.settings.differs);
+    this.#former.refresh(this.#instance.settings.differs);
   }
 
   /**
@@ -131,7 +126,7 @@ export class MysqlComparison {
 
   #startWith(primary: string): RepeatedComparison {
     this.#primaryTraits = undefined;
-    this.#former = undefined;
+    this.#former.forget();
     const comparison: RepeatedComparison = new RepeatedComparison(primary, async () => {
       // If the login fails, the check `logs-in-to-peers` reports why.
       const peer = await this.#instance.openPeer(primary);

@@ -78,7 +78,7 @@ export class PostgresComparison {
   /** The comparison with the latest primary, which may be this host. */
   #present = new PrimaryComparison('');
   #fetched: FetchedProfile | undefined;
-  #former: FormerPrimary<Profile> | undefined;
+  readonly #former: FormerPrimary<Profile>;
   /** What the differences were computed from. */
   #compared: readonly unknown[] | undefined;
   #needsUsage = false;
@@ -94,6 +94,10 @@ export class PostgresComparison {
       return this.#own.update(this.#loadedAt, hasFault ? UPDATE_EVERY : undefined);
     }, wake);
     this.#search = new RepeatedProbe(() => this.#findUsages(), wake);
+    this.#former = new FormerPrimary(instance, {
+      read: async (host) => profileIn(await instance.withPeer(host, READ_MAX, readProfile)),
+      compare: async (host, profile) => this.#differencesFromFormer(host, profile),
+    });
   }
 
   /** A counter of the changes of this host's profile. The primary's profile has often changed at the same time. */
@@ -118,7 +122,7 @@ export class PostgresComparison {
     if (!this.#isPrimary) return checks;
     return [
       ...this.#installationChecks,
-      ...inheritanceChecks(this.#former?.inheritance, settings.differs, now()),
+      ...inheritanceChecks(this.#former.inheritance, settings.differs, now()),
       // The only part of the comparison that a primary reports is that its standbys cannot get its profile.
       ...checks.filter(({ result }) => result !== 'passed'),
     ];
@@ -158,7 +162,7 @@ export class PostgresComparison {
       void this.#update.refresh(UPDATE_EVERY, serverStatus.loadedAt);
       this.#compare();
       this.#searchUsages();
-      if (isPrimary) this.#former?.refresh(this.#instance.settings.differs);
+      if (isPrimary) this.#former.refresh(this.#instance.settings.differs);
       if (isPrimary)
         this.#present.note({ madeAt: this.#describedAt ?? this.#present.result.madeAt });
       else if (this.#isComplete) this.#present.note({ madeAt: this.#fetched?.at });
@@ -234,28 +238,19 @@ export class PostgresComparison {
   }
 
   #startWith(primary: string): void {
-    this.#former = primary === this.#instance.invocation.host ? this.#afterTakeover() : undefined;
+    if (primary === this.#instance.invocation.host) this.#noteTakeover();
+    else this.#former.forget();
     this.#present = new PrimaryComparison(primary);
     this.#fetched = undefined;
   }
 
-  /**
-   * Returns the comparison with the old primary that continues after this host has taken over. Undefined if this host
-   * never compared itself with that primary.
-   */
-  #afterTakeover(): FormerPrimary<Profile> | undefined {
-    const { primary: host, result } = this.#present;
+  /** Continues the comparison with the old primary, if this host has made one. */
+  #noteTakeover(): void {
+    const { primary, result } = this.#present;
     const profile = this.#fetched?.profile;
-    if (profile === undefined) return undefined;
-    return new FormerPrimary({
-      host,
-      profile,
-      // The check `sorts-correctly` reports this difference, with a different remedy.
-      differences: result.differences.filter(({ name }) => name !== COLLATION_VERSIONS),
-      read: async (last) =>
-        profileIn(await this.#instance.withPeer(host, READ_MAX, readProfile)) ?? last,
-      compare: async (other) => this.#differencesFromFormer(host, other),
-    });
+    // The check `sorts-correctly` reports this difference, with a different remedy.
+    const differences = result.differences.filter(({ name }) => name !== COLLATION_VERSIONS);
+    if (profile !== undefined) this.#former.takeOver(primary, profile, differences);
   }
 
   #differencesFromFormer(host: string, profile: Profile): readonly Difference[] {

@@ -117,6 +117,45 @@ async function expiredFileOf({ config }: RedisProfile): Promise<string | undefin
   return certificate?.isExpired ? certificate.file : undefined;
 }
 
+/** Like `describe`, for the server of another host. */
+async function describePeer(
+  instance: RedisInstance,
+  host: string,
+  address: string | undefined,
+  before: IdentifiedProfile | undefined,
+): Promise<IdentifiedProfile> {
+  if (!address) throw new Error('no other host is master');
+  const { login } = instance;
+  return await withConnection(instance, { address, login, limit: ANSWER_MAX }, (peer) =>
+    describe(peer, host, before),
+  ).catch((error: unknown) => {
+    throw new Error(`${host}: ${messageOf(error)}`);
+  });
+}
+
+/** Describes this host's server, and returns that profile with its differences from the master's. */
+async function compareWith(
+  { invocation, settings, connection }: RedisInstance,
+  master: IdentifiedProfile,
+  before: IdentifiedProfile | undefined,
+) {
+  const here = await connection.use(ANSWER_MAX, (own) => describe(own, invocation.host, before));
+  const addresses = addressesIn(here.config?.get('bind'));
+  const differences = redisDifferences({
+    here,
+    master,
+    user: settings.user || 'default',
+    categories: await connection.use(ANSWER_MAX, (own) =>
+      categoriesOf(own, disputedCategories(here, master)),
+    ),
+    expiredFile: await expiredFileOf(here),
+    clientAddresses: invocation.clientAddresses,
+    movable: movableAddresses(addresses, invocation.members),
+    unbound: await findUnboundAddresses(addresses, settings.port, invocation.members),
+  });
+  return { here, differences };
+}
+
 /** The periodic comparison of this host's server with one master. */
 export class RedisComparison {
   readonly master: string;
@@ -129,8 +168,7 @@ export class RedisComparison {
     this.#instance = instance;
     this.#comparison = new RepeatedComparison(
       master,
-      async () =>
-        await this.#differencesFrom(await this.#read(instance.invocation.master?.address)),
+      () => this.#findDifferences(),
       () => instance.agent.wake(),
     );
   }
@@ -153,53 +191,29 @@ export class RedisComparison {
     this.#comparison.refresh(differs ? DIFFERING_EVERY : COMPARE_EVERY, `${master.epoch}`);
   }
 
-  /**
-   * Returns the comparison with the old master that continues after this host has taken over. Undefined if this host
-   * never compared itself with that master.
-   */
-  afterTakeover(): FormerPrimary<IdentifiedProfile> | undefined {
-    if (this.#last === undefined) return undefined;
-    const host = this.master;
-    return new FormerPrimary({
-      host,
-      profile: this.#last.master,
-      differences: this.result.differences,
-      read: () =>
-        this.#read(this.#instance.invocation.members.find(({ name }) => name === host)?.address),
-      compare: (profile) => this.#differencesFrom(profile),
-    });
+  /** Lets `former` continue the comparison after this host has taken over, if one has been made. */
+  handOver(former: FormerPrimary<IdentifiedProfile>): void {
+    if (this.#last !== undefined)
+      former.takeOver(this.master, this.#last.master, this.result.differences);
   }
 
-  async #read(address: string | undefined): Promise<IdentifiedProfile> {
-    if (!address) throw new Error('no other host is master');
-    const { login } = this.#instance;
-    return await withConnection(this.#instance, { address, login, limit: ANSWER_MAX }, (peer) =>
-      describe(peer, this.master, this.#last?.master),
-    ).catch((error: unknown) => {
-      throw new Error(`${this.master}: ${messageOf(error)}`);
-    });
-  }
-
-  async #differencesFrom(master: IdentifiedProfile): Promise<readonly Difference[]> {
-    const { invocation, settings, connection } = this.#instance;
-    const here = await connection.use(ANSWER_MAX, (own) =>
-      describe(own, invocation.host, this.#last?.here),
-    );
-    const user = settings.user || 'default';
-    const addresses = addressesIn(here.config?.get('bind'));
-    const differences = redisDifferences({
-      here,
-      master,
-      user,
-      categories: await connection.use(ANSWER_MAX, (own) =>
-        categoriesOf(own, disputedCategories(here, master)),
-      ),
-      expiredFile: await expiredFileOf(here),
-      clientAddresses: invocation.clientAddresses,
-      movable: movableAddresses(addresses, invocation.members),
-      unbound: await findUnboundAddresses(addresses, settings.port, invocation.members),
-    });
+  async #findDifferences(): Promise<readonly Difference[]> {
+    const instance = this.#instance;
+    const { address } = instance.invocation.master ?? {};
+    const master = await describePeer(instance, this.master, address, this.#last?.master);
+    const { here, differences } = await compareWith(instance, master, this.#last?.here);
     this.#last = { here, master };
     return differences;
   }
+}
+
+/** Returns the comparison with the old master that continues after this host has taken over. */
+export function formerMasterOf(instance: RedisInstance): FormerPrimary<IdentifiedProfile> {
+  return new FormerPrimary(instance, {
+    read: (host, last) => {
+      const member = instance.invocation.members.find(({ name }) => name === host);
+      return describePeer(instance, host, member?.address, last);
+    },
+    compare: async (_, profile) => (await compareWith(instance, profile, undefined)).differences,
+  });
 }

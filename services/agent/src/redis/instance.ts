@@ -30,6 +30,8 @@ import { type DriverFor, type Login, RedisConnection, socketDriverFor } from './
 type RunFile =
   /** The variables and limits of the server's unit: io/server-unit.ts. */
   | 'unit'
+  /** How a primary differs from its predecessor: io/former-primary.ts. */
+  | 'inheritance'
   | 'server'
   | 'loaded'
   | 'password'

@@ -4,7 +4,7 @@ import { peersOf } from '../core/rules/check-table.ts';
 import type { FormerPrimary } from '../io/former-primary.ts';
 import { Refusal, RepeatedProbe, ServerFull } from '../io/repeated-probe.ts';
 import { awaitFirstResults, type FirstResultMax, TakeoverProbes } from '../io/takeover-probes.ts';
-import { type IdentifiedProfile, RedisComparison } from './comparison.ts';
+import { formerMasterOf, type IdentifiedProfile, RedisComparison } from './comparison.ts';
 import type { Answer, Answering, RedisSnapshot } from './core/snapshot.ts';
 import type { RedisInstance } from './instance.ts';
 import { withConnection } from './peers.ts';
@@ -36,11 +36,12 @@ export class RedisProbes {
   readonly #probes: TakeoverProbes<Answer>;
   readonly #rights: RepeatedProbe<boolean>;
   #comparison: RedisComparison | undefined;
-  #former: FormerPrimary<IdentifiedProfile> | undefined;
+  readonly #former: FormerPrimary<IdentifiedProfile>;
   #passwords = '';
 
   constructor(instance: RedisInstance) {
     this.#instance = instance;
+    this.#former = formerMasterOf(instance);
     const remedy = () =>
       `Allow koi's user to log in with the password in ${instance.settings.passwordFile}, ` +
       'or write the new password to that file';
@@ -59,7 +60,7 @@ export class RedisProbes {
     const { client, logins } = this.#probes.results;
     const rights = this.#rights.value === false ? undefined : this.#rights.result;
     const master = this.#probes.peer(this.#instance.invocation.master?.name);
-    const [comparison, inheritance] = [this.#comparison?.result, this.#former?.inheritance];
+    const [comparison, inheritance] = [this.#comparison?.result, this.#former.inheritance];
     return { client, rights, logins, master, comparison, inheritance };
   }
 
@@ -90,17 +91,16 @@ export class RedisProbes {
     this.#probes.forgetClient();
     this.#rights.forget();
     this.#comparison = undefined;
-    this.#former = undefined;
   }
 
   #compare(isLinked: boolean): void {
     const { master, isPromoted } = this.#instance.invocation;
     if (isPromoted) {
-      this.#former ??= this.#comparison?.afterTakeover();
+      this.#comparison?.handOver(this.#former);
       this.#comparison = undefined;
-      this.#former?.refresh(this.#instance.settings.differs);
+      this.#former.refresh(this.#instance.settings.differs);
     } else if (master !== undefined && master.name !== this.#comparison?.master) {
-      this.#former = undefined;
+      this.#former.forget();
       this.#comparison = new RedisComparison(this.#instance, master.name);
     }
     this.#comparison?.refresh(isLinked);

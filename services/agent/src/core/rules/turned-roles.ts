@@ -1,5 +1,5 @@
 // T5: keeps reporting a standby's differences after it has taken over, which is when they begin to harm clients. The
-// new primary forgets them if its agent restarts, so its standbys also report what it lacks.
+// new primary forgets them when its host boots, so its standbys also report what it lacks.
 import type { Instant } from '@koi/lib/base/time';
 import type { Check } from '../facts/check.ts';
 import { type Difference, describeDifferences, SERVES_CLIENTS, unintended } from './differences.ts';

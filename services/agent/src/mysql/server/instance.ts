@@ -43,6 +43,8 @@ import { TableSurvey } from './table-survey.ts';
 type RunFile =
   /** The variables and limits of the server's unit: io/server-unit.ts. */
   | 'unit'
+  /** How a primary differs from its predecessor: io/former-primary.ts. */
+  | 'inheritance'
   /** The text of `MysqlPlaces`. The kill after a lost lease reads the socket in its second line. */
   | 'places'
   /** The statements that the server executes when it starts. */

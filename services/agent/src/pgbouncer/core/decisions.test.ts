@@ -2,6 +2,7 @@
 import test from 'ava';
 import { ends, ON_B, step } from '../../core/synchronous/snapshots.fixture.ts';
 import { POOLER_DECISIONS, type PoolerMemory } from './decisions.ts';
+import { poolerValueOf } from './differences.ts';
 import { PoolerIni } from './ini.ts';
 import type { PoolerSnapshot } from './snapshot.ts';
 
@@ -83,3 +84,26 @@ for (const [title, row] of Object.entries(ROWS)) {
     t.like(move, row.move);
   });
 }
+
+test("T5: a new master keeps its predecessor's description while it lacks one of its users", (t) => {
+  const ini = new PoolerIni(
+    ['[pgbouncer]', 'listen_addr = *'].map((text) => ({ text, place: '' })),
+  );
+  const reportOf = (author: string, seen: Partial<PoolerSnapshot> = {}) => {
+    const value = poolerValueOf(ini, ['app'], author);
+    const invocation = { ...ON_B, action: 'status', state: 'master', value } as const;
+    const memory = { startedAt: 0, outcomes: [] };
+    const { move } = POOLER_DECISIONS.decide({ ...SERVING, ini, ...seen }, invocation, memory, 0);
+    const { keep, checks } = (move.kind === 'end' && move.reports) || {};
+    return { keep, fault: checks?.find(({ result }) => result === 'failed')?.text };
+  };
+  t.is(reportOf('a').keep, undefined);
+  t.regex(reportOf('a').fault ?? '', /taken over although PgBouncer on a has the user app/);
+  const own = (users: readonly string[]) => ({
+    keep: poolerValueOf(ini, users, 'b'),
+    fault: undefined,
+  });
+  t.deepEqual(reportOf('a', { users: ['app'] }), own(['app']));
+  t.deepEqual(reportOf('a', { differs: ['user:app'] }), own([]));
+  t.deepEqual(reportOf('b'), own([]));
+});

@@ -13,8 +13,9 @@ import type { Move } from '../../core/facts/move.ts';
 import { differenceChecks } from '../../core/rules/differences.ts';
 import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { firstRule, type Rule, type Tables } from '../../core/rules/rule-table.ts';
+import { inheritanceChecks } from '../../core/rules/turned-roles.ts';
 import { poolerChecksOf, whyUnserved } from './checks.ts';
-import { poolerDifferences, poolerValueOf } from './differences.ts';
+import { hostIn, poolerDifferences, poolerValueOf } from './differences.ts';
 import type { Pool, PoolerSnapshot, PoolerStep } from './snapshot.ts';
 
 export interface PoolerMemory extends CallMemory<Outcome<PoolerStep>> {
@@ -134,7 +135,7 @@ const TABLES: Tables<PoolerSituation, PoolerStep> = {
 
 /**
  * Ends a status with the checks. The master stores a description of its configuration, and other hosts compare theirs
- * with it.
+ * with it. A new master keeps its predecessor's description for as long as it would turn that host's clients away.
  */
 function report(situation: PoolerSituation): PoolerMove {
   const { pending, memory, now, invocation, isConfigured, ini, users, differs } = situation;
@@ -142,9 +143,13 @@ function report(situation: PoolerSituation): PoolerMove {
   if (!isConfigured) return end('ok', undefined, { checks, pending, rest: IDLE_STATUS_INTERVAL });
   const { state, value } = invocation;
   if (state === 'master') {
-    const keep = poolerValueOf(ini, users);
+    const from = hostIn(value) ?? invocation.host;
+    const differences = from === invocation.host ? [] : poolerDifferences(ini, users, value);
+    const inheritance = { from, differences: differences.filter(({ turnsAway }) => turnsAway) };
+    const inherited = inheritanceChecks(inheritance, differs, now);
+    const keep = inherited.length > 0 ? value : poolerValueOf(ini, users, invocation.host);
     return end('ok', undefined, {
-      checks,
+      checks: [...checks, ...inherited],
       pending,
       rest: IDLE_STATUS_INTERVAL,
       ...(keep !== value && { keep }),

@@ -13,6 +13,7 @@ const OPEN = 'listen_addr = *';
 const VALUE = poolerValueOf(
   ini('shop = password=hush', OPEN),
   usersIn('"app" "hush"\n;"old" "x"\n'),
+  'a',
 );
 
 const ROWS: readonly (readonly [string, PoolerIni, readonly string[], string])[] = [
@@ -45,8 +46,8 @@ for (const [title, own, users, expected] of ROWS) {
 test("T5: a pooler's description has no password, fits into the cluster, and is empty for local clients", (t) => {
   t.notRegex(VALUE, /hush|old/);
   const users = Array.from({ length: 500 }, (_, number) => `user-${number}-end`);
-  t.regex(poolerValueOf(ini('shop =', OPEN), users), /^.{900,1020}-end$/s);
-  t.is(poolerValueOf(ini('shop =', 'listen_addr = 127.0.0.1'), users), '');
+  t.regex(poolerValueOf(ini('shop =', OPEN), users, 'a'), /^.{900,1020}-end$/s);
+  t.is(poolerValueOf(ini('shop =', 'listen_addr = 127.0.0.1'), users, 'a'), '');
 });
 
 test("T5: a pooler's TLS mode fails only if it demands more of clients, or offers no TLS", (t) => {
@@ -54,7 +55,8 @@ test("T5: a pooler's TLS mode fails only if it demands more of clients, or offer
   const failing = (wanted: string) =>
     ['disable', 'prefer', 'require', 'verify-ca'].filter(
       (own) =>
-        poolerDifferences(withMode(own), [], poolerValueOf(withMode(wanted), []))[0]?.turnsAway,
+        poolerDifferences(withMode(own), [], poolerValueOf(withMode(wanted), [], 'a'))[0]
+          ?.turnsAway,
     );
   t.deepEqual(failing('verify-full'), ['disable']);
   t.deepEqual(failing('require'), ['disable', 'verify-ca']);

@@ -11,7 +11,7 @@ import {
 import { withPrimaryWarnings } from '../../core/rules/turned-roles.ts';
 import type { PoolerIni } from './ini.ts';
 
-/** One item of the value in the cluster, which is a line such as `listen_port 6432;database shop;user app`. */
+/** One item of the value in the cluster, which is a line such as `host a;listen_port 6432;user app`. */
 type Fact = readonly [kind: string, value: string];
 
 /** koi stores 1024 bytes for a service. Further names are not compared. */
@@ -21,8 +21,6 @@ const VALUE_MAX = 1_000;
 const COMPLETE_MAX = VALUE_MAX - 100;
 
 const DEFAULTS = { client_tls_sslmode: 'disable', auth_type: 'md5', max_client_conn: '100' };
-
-const MASTER = "the master's PgBouncer";
 
 /** Returns the user names in the text of an auth_file. */
 export function usersIn(text: string): readonly string[] {
@@ -48,10 +46,10 @@ function settingsOf(ini: PoolerIni): readonly Fact[] {
 }
 
 /**
- * Returns the description of this pooler that the master stores in the cluster, as in `listen_port 6432;database
- * shop;user app`. It has at most 1,000 characters, and is empty if the pooler serves only its own host.
+ * Returns the description of this pooler that the master stores in the cluster, as in `host a;listen_port
+ * 6432;user app`. It has at most 1,000 characters, and is empty if the pooler serves only its own host.
  */
-export function poolerValueOf(ini: PoolerIni, users: readonly string[]): string {
+export function poolerValueOf(ini: PoolerIni, users: readonly string[], host: string): string {
   if (listensOn(ini) === 'loopback') return '';
   const named = (kind: string, names: readonly string[]) =>
     // A name that is not plain ASCII might be cut or changed on its way.
@@ -59,7 +57,12 @@ export function poolerValueOf(ini: PoolerIni, users: readonly string[]): string 
       .filter((name) => /^[!-:<-~]+$/.test(name))
       .toSorted()
       .map((name): Fact => [kind, name]);
-  const facts = [...settingsOf(ini), ...named('database', ini.databases), ...named('user', users)];
+  const facts = [
+    ['host', host],
+    ...settingsOf(ini),
+    ...named('database', ini.databases),
+    ...named('user', users),
+  ];
   const text = facts.map((fact) => `${fact.join(' ')};`).join('');
   return text.slice(0, text.lastIndexOf(';', VALUE_MAX));
 }
@@ -85,6 +88,11 @@ function factsIn(value: string): readonly Fact[] {
   return [...value.matchAll(/(\w+) ([^;]+)/g)].map(([, kind = '', text = '']) => [kind, text]);
 }
 
+/** Returns the host whose pooler a description is about, if it names one. */
+export function hostIn(value: string): string | undefined {
+  return factsIn(value).find(([kind]) => kind === 'host')?.[1];
+}
+
 /** Returns the databases and users of one description that the other one does not serve. */
 function namesOnlyIn(value: string, other: string): readonly Fact[] {
   const known = new Set(other.split(';'));
@@ -102,12 +110,14 @@ export function poolerDifferences(
   users: readonly string[],
   value: string,
 ): readonly Difference[] {
+  const host = hostIn(value);
+  const master = host === undefined ? "the master's PgBouncer" : `PgBouncer on ${host}`;
   const settings = new Map(settingsOf(ini));
   const { databases, asksForUsers } = ini;
   const lacking = (kind: string, name: string): Difference => ({
     name: `${kind}:${name}`,
     turnsAway: true,
-    text: `${MASTER} has the ${kind} ${shortened(name)}, but this one does not`,
+    text: `${master} has the ${kind} ${shortened(name)}, but this one does not`,
     remedy: COPY_CONFIG,
   });
   const differences = factsIn(value).flatMap(([name, wanted]) => {
@@ -121,17 +131,18 @@ export function poolerDifferences(
     return {
       name,
       turnsAway: turnsAway(name, own, wanted),
-      text: bothValues(name, own, wanted, MASTER),
+      text: bothValues(name, own, wanted, host ?? master),
       remedy:
         name === 'listen_addr'
           ? "Add this host's addresses to it, and run koi-admin restart"
           : COPY_CONFIG,
     };
   });
-  const further = value.length > COMPLETE_MAX ? [] : namesOnlyIn(poolerValueOf(ini, users), value);
+  const further =
+    value.length > COMPLETE_MAX ? [] : namesOnlyIn(poolerValueOf(ini, users, ''), value);
   return withPrimaryWarnings(
     differences,
     further.map((fact) => lacking(...fact)),
-    MASTER,
+    master,
   );
 }

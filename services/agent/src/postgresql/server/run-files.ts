@@ -9,6 +9,8 @@ import type { ServerSettings } from '../core/server-settings.ts';
 type RunFile =
   /** The variables and limits of the server's unit: io/server-unit.ts. */
   | 'unit'
+  /** How a primary differs from its predecessor: io/former-primary.ts. */
+  | 'inheritance'
   /** What primary_conninfo has to begin with, because of the running server's variables. */
   | 'conninfo-prefix'
   /** The server's directories, one in each line. The kill after a lost lease reads the first. */
