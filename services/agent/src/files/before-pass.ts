@@ -4,7 +4,7 @@ import type { Stats } from 'node:fs';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Shared } from './core/fate.ts';
 import { MANY_FILES } from './core/mark.ts';
-import { parentOf, type RawPath } from './core/paths.ts';
+import { databaseOfLog, parentOf, type RawPath } from './core/paths.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { giveWay, statusOf } from './open-directory.ts';
 
@@ -56,7 +56,7 @@ export async function lookAtDisplaced(
   // A SQLite log is useless without the exact version of its database, so the database counts as changed whenever its
   // log is.
   for (const [path, { changedAt }] of files) {
-    const database = files.get(path.replace(/-(wal|journal)$/, ''));
+    const database = files.get(databaseOfLog(path));
     if (database !== undefined) database.changedAt = Math.max(database.changedAt, changedAt);
   }
   const isAllGone =

@@ -3,6 +3,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -11,6 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 import test, { type ExecutionContext } from 'ava';
 import { ALL_SHARED, NOTHING_SHARED, type Shared } from './core/fate.ts';
@@ -152,6 +154,34 @@ test('the backups of several runs become one entry, unless they have the same fi
     names.map((name) => `aside-last ${name}`),
   );
   t.is(readdirSync(`${place}/aside`).length, 2);
+});
+
+const DATABASE = 'SQLite format 3\0 and its pages';
+
+test('a SQLite log is set aside with a copy of its database, if the pass has not changed that', async (t) => {
+  const { place, served, backup, sort } = stage(t, FAILED_MASTER);
+  put(`${served}/untouched.db`, DATABASE);
+  put(`${backup}/redated.db`, DATABASE);
+  put(`${served}/travel`, 'no database');
+  symlinkSync('untouched.db', `${served}/link.db`);
+  const logs = [
+    'link.db-wal',
+    'newer.db-wal',
+    'redated.db-journal',
+    'travel-journal',
+    'untouched.db-wal',
+  ];
+  for (const name of logs) put(`${backup}/${name}`, 'log');
+  // The clock that dates files ticks only every few milliseconds.
+  await sleep(20);
+  for (const name of ['redated.db', 'newer.db']) put(`${served}/${name}`, DATABASE);
+  t.deepEqual(
+    await sort(),
+    [...logs, 'redated.db', 'untouched.db'].map((name) => `aside-last ${name}`).sort(),
+  );
+  const [entry] = readdirSync(`${place}/aside`);
+  put(`${served}/untouched.db`, 'changed in place');
+  t.is(readFileSync(`${place}/aside/${entry}${served}/untouched.db`, 'utf8'), DATABASE);
 });
 
 test('what koi 0.2.0 has left in the work directory reaches the shelves', async (t) => {

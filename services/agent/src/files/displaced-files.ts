@@ -12,6 +12,7 @@ import { type Displaced, type Fate, fateOf, isLock, type Shared } from './core/f
 import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
 import { filesBelow, openDirectory, shown, statusOf } from './open-directory.ts';
 import { clearKept, mergeInto, removeIfEmpty, shelve } from './shelves.ts';
+import { addDatabases } from './sqlite-logs.ts';
 import { openWork, sharedIn } from './work-directory.ts';
 
 /** This many paths fit into one message, even if all have the maximum length. */
@@ -35,8 +36,14 @@ export interface Sorting {
   readonly signal: AbortSignal;
 }
 
+interface SortingUnderWay extends Sorting {
+  /** The files that have been replaced with equal ones. */
+  readonly unchanged: Set<RawPath>;
+}
+
 /** Takes the finished backups out of the work directory. */
-export async function sortDisplaced(sorting: Sorting): Promise<void> {
+export async function sortDisplaced(given: Sorting): Promise<void> {
+  const sorting = { ...given, unchanged: new Set<RawPath>() };
   const { directory } = sorting;
   using top = openDirectory(directory);
   using work = top && openWork(directory, top);
@@ -63,7 +70,7 @@ export async function sortDisplaced(sorting: Sorting): Promise<void> {
  * Decides the fate of each file in a backup, and splits the backup into one tree for each fate. The most likely of the
  * fates that raise a warning keeps rsync's own directories, since those have the ACLs of the originals.
  */
-async function sortBackup(backup: string, shared: Shared, sorting: Sorting): Promise<void> {
+async function sortBackup(backup: string, shared: Shared, sorting: SortingUnderWay): Promise<void> {
   const { directory, signal } = sorting;
   const usual: Fate = shared.source === 'this-host' ? 'last' : 'aside';
   async function sort(names: readonly RawPath[]): Promise<void> {
@@ -83,8 +90,10 @@ async function sortBackup(backup: string, shared: Shared, sorting: Sorting): Pro
       );
       // A socket or a pipe has no content.
       const hasContent = status.isFile() || status.isSymbolicLink();
-      if (fate === 'spare' || !hasContent || (await areEqual(file, place, signal)))
-        await unlink(bytesOf(file));
+      const isSpare = fate === 'spare' || !hasContent;
+      const isEqual = !isSpare && (await areEqual(file, place, signal));
+      if (isEqual) sorting.unchanged.add(place);
+      if (isSpare || isEqual) await unlink(bytesOf(file));
       else if (isLock(place, status.size)) await moveTo('kept', name);
       else if (fate !== usual) await moveTo(fate, name);
     }
@@ -168,7 +177,7 @@ async function hasNonEmptyFile(tree: string): Promise<boolean> {
   return false;
 }
 
-async function moveToShelf(tree: string, fate: string, sorting: Sorting): Promise<void> {
+async function moveToShelf(tree: string, fate: string, sorting: SortingUnderWay): Promise<void> {
   const { directory, stateDirectory, signal } = sorting;
   if ((fate !== 'aside' && fate !== 'last') || !(await hasNonEmptyFile(tree))) {
     if (!(await shelve(tree, directory, `${stateDirectory}/kept`, signal)))
@@ -176,6 +185,7 @@ async function moveToShelf(tree: string, fate: string, sorting: Sorting): Promis
     return;
   }
   addEmptyDirectories(tree, sorting);
+  await addDatabases(tree, sorting);
   const setAside = () =>
     shelve(tree, directory, `${stateDirectory}/aside`, signal, fate === 'last' ? LAST_WRITES : '');
   const place = (await setAside()) ?? (await clearKept(stateDirectory, () => true).then(setAside));

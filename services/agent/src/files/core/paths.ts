@@ -15,6 +15,11 @@ export function hasAncestor(path: RawPath, holds: (ancestor: RawPath) => boolean
   return false;
 }
 
+/** Returns the database to which a SQLite log with this path would belong. Any other path is returned as it is. */
+export function databaseOfLog(path: RawPath): RawPath {
+  return path.replace(/-(wal|journal)$/, '');
+}
+
 /** Returns rsync's patterns for one directory. People may also write a whole path. */
 export function patternsFor(directory: string, exclude: readonly string[]): readonly string[] {
   const own = exclude
