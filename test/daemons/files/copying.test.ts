@@ -127,12 +127,13 @@ here('an excluded file is set aside if a link takes the place of its directory',
   t.deepEqual(files.takeAside('b'), ['d/cache:own']);
 });
 
-here("dpkg's temporary files stay on a standby", async (t) => {
-  files.type('b', 'echo 1 | tee x.dpkg-new x.dpkg-tmp; rm same');
-  await files.cluster.untilTrue('b has compared its files', () =>
-    files.type('b', 'ls').includes('same'),
-  );
-  t.is(files.type('b', 'cat x.dpkg-*; rm x.dpkg-*'), '1\n1\n');
+here('the temporary files of dpkg and rpm stay on a standby', async (t) => {
+  const rpm = `x.rpm;${Math.floor(Date.now() / 1_000).toString(16)}`;
+  files.type('b', `echo 1 | tee x.dpkg-new x.dpkg-tmp '${rpm}' 'invoice;20240101'; rm same`);
+  await files.untilCheck('b', 'files-set-aside', /^1 file/);
+  t.is(files.type('b', 'cat x.dpkg-* x.rpm*; rm x.dpkg-* x.rpm*'), '1\n1\n1\n');
+  await files.untilEqual();
+  t.deepEqual(files.takeAside('b'), ['invoice;20240101:1']);
 });
 
 here('an old file that somebody moves into a standby is set aside', async (t) => {

@@ -10,7 +10,7 @@ import { roomAt } from '@koi/lib/services/spare-room';
 import { type BeforePass, lookAtDisplaced } from './before-pass.ts';
 import type { Changes } from './core/change-log.ts';
 import type { Shared } from './core/fate.ts';
-import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
+import { hasAncestor, isBeingInstalled, parentOf, type RawPath } from './core/paths.ts';
 import { type Sorting, sortDisplaced } from './displaced-files.ts';
 import { changedSince } from './file-sync.ts';
 import type { LocalDirectory } from './local-directory.ts';
@@ -136,7 +136,9 @@ class Copy {
         paths,
         signal,
         (path, isRemoved) =>
-          local.isCopied(path) && (isRemoved ? this.#removed : this.#overwritten).add(path),
+          local.isCopied(path) &&
+          !(isRemoved && isBeingInstalled(path, Date.now())) &&
+          (isRemoved ? this.#removed : this.#overwritten).add(path),
       );
     const looksUnchanged = (path: RawPath) =>
       !this.#removed.has(path) && !this.#overwritten.has(path) && statusOf(path)?.isFile();

@@ -1,4 +1,5 @@
 // The paths of users' files, and the patterns that leave some out.
+import type { Duration, WallTime } from '@koi/lib/base/time';
 import { isWithin, tidyPath, WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 
 /** An absolute path with one character for each byte, since a file's name need not be valid UTF-8. */
@@ -18,6 +19,18 @@ export function hasAncestor(path: RawPath, holds: (ancestor: RawPath) => boolean
 /** Returns the database to which a SQLite log with this path would belong. Any other path is returned as it is. */
 export function databaseOfLog(path: RawPath): RawPath {
   return path.replace(/-(wal|journal)$/, '');
+}
+
+const RPM_TRANSACTION_MAX: Duration = 3_600_000;
+
+/**
+ * Whether rpm may still need this file for an installation. It unpacks each file as `NAME;TIME`, with the start of its
+ * transaction in hexadecimal seconds. An exclude pattern for that would also match the files of users.
+ */
+export function isBeingInstalled(path: RawPath, now: WallTime): boolean {
+  const [, seconds] = /;([\da-f]{8})$/.exec(path) ?? [];
+  if (seconds === undefined) return false;
+  return Math.abs(now - 1_000 * Number.parseInt(seconds, 16)) < RPM_TRANSACTION_MAX;
 }
 
 /** Returns rsync's patterns for one directory. People may also write a whole path. */
