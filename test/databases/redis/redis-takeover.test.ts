@@ -74,7 +74,7 @@ test('a demotion disconnects subscribers, also without the agent', async (t) => 
   }
 });
 
-test('T5: an address that a replica could not bind is named', async (t) => {
+test('T5: an address that a replica could not bind is named, even by its next agent', async (t) => {
   const trial = new RedisTrial(t);
   const address = ['192.0.2.99/32', 'dev', 'lo'];
   network.run('a', 'ip', 'address', 'add', ...address);
@@ -96,4 +96,15 @@ test('T5: an address that a replica could not bind is named', async (t) => {
   t.throws(() => network.run('b', 'redis-cli', '-h', '192.0.2.99', 'ping'), {
     message: /Connection refused/,
   });
+
+  const inherited = /^this host has taken over although bind includes/;
+  t.regex(await trial.untilCheck('b', SERVES, 'failed'), inherited);
+  const agent = trial.agentOf('b');
+  process.kill(agent, 'SIGKILL');
+  await trial.until(
+    'b has a new agent',
+    () => trial.agentOf('b') > 0 && trial.agentOf('b') !== agent,
+    ['b'],
+  );
+  t.regex(await trial.untilCheck('b', SERVES, 'failed'), inherited);
 });
