@@ -64,13 +64,18 @@ export class GuardedPath implements Disposable {
     return this.#inside(this.#name);
   }
 
+  /** The path without links, as it was when it was opened. */
+  get real(): string {
+    return join(this.#realDirectory, this.#name);
+  }
+
   /** Reads a small regular file. */
   read(): { readonly bytes: Buffer; readonly stats: Stats } {
     const file = openSync(this.pinned, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
     try {
       const stats = fstatSync(file);
       if (stats.isFile() && stats.size <= BYTES_MAX) return { bytes: readFileSync(file), stats };
-      throw new Error(`${join(this.#realDirectory, this.#name)} is not a file of at most 1 MiB`);
+      throw new Error(`${this.real} is not a file of at most 1 MiB`);
     } finally {
       closeSync(file);
     }

@@ -2,7 +2,7 @@
 // match the list. Replaced files are saved outside the application's directories, where no web server serves them.
 import { mkdirSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { flushFileSystemsNow } from '@koi/lib/base/files';
 import { rawOf } from '@koi/lib/base/raw-path';
@@ -11,7 +11,7 @@ import { CopyOrder } from '@koi/lib/installation/installation-request';
 import { decodeManifest, type Entry, shownPath } from '@koi/lib/installation/manifest';
 import { isInScope, rootOf, type Scope } from '@koi/lib/installation/scope';
 import { entriesAt, surveyTree } from '@koi/lib/installation/survey';
-import { placeOf, walkTree } from '@koi/lib/installation/tree-walk';
+import { walkTree } from '@koi/lib/installation/tree-walk';
 import { isOfUnits } from '@koi/lib/installation/unit-scope';
 import { shelfEntryAt } from '@koi/lib/services/file-directories';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
@@ -34,9 +34,6 @@ function changesIn({ parts }: CopyOrder) {
 export function sendFiles(text: string): void {
   const order = parseMessage(CopyOrder, text, 'the order');
   const places = new Set(changesIn(order).flatMap(({ from, after }) => (after ? from : [])));
-  for (const directory of new Set([...places].map(dirname)))
-    if (placeOf(directory) !== directory)
-      throw refused(`${shownPath(directory)} has become a link on the master`, AGAIN);
   using temporary = mkdtempDisposableSync(join(tmpdir(), 'koi-order-'));
   writeFileSync(join(temporary.path, ORDER), text);
   sendArchive(temporary.path, ORDER, [...places]);

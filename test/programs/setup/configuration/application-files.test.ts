@@ -79,8 +79,12 @@ class Pair {
   async copy(shown?: FilesComparison, carry = (parcel: Buffer) => parcel): Promise<string> {
     const { order, obstacles } = shown ?? (await this.compare());
     if (obstacles.length > 0) return obstacles.join();
-    const { bytes, err } = this.#step('a', { kind: 'send' }, JSON.stringify(order));
+    const { bytes, err } = this.send(order);
     return err + this.#step('b', { kind: 'receive' }, carry(bytes)).err;
+  }
+
+  send(order: FilesComparison['order']) {
+    return this.#step('a', { kind: 'send' }, JSON.stringify(order));
   }
 
   #step(name: Name, request: object, input?: string | Uint8Array) {
@@ -278,7 +282,7 @@ withAttributes('K6: a copy keeps ACLs, capabilities, hard links, holes and any n
     echo a | tee -- plain old/plain secret server $'caf\xe9' $'-C a\\n\nb' >new/plain
     chmod 600 secret; setfacl -m u:nobody:r secret; setfacl -m u:nobody:rwx,d:u:daemon:r old; ln server old/twin
     setfattr -n security.capability -v 0sAQAAAgAEAAAAAAAAAAAAAAAAAAA= server; setfattr -n trusted.note -v x new
-    truncate -s 100M sparse; mkdir $'d\xe9'; chown nobody $'d\xe9'`,
+    truncate -s 100M sparse; mkdir $'d\xe9'; chown nobody $'d\xe9'; echo a >$'d\xe9/inner'`,
     String.raw`mkdir -p app/old $'app/d\xe9'; cd app; echo b | tee secret $'gone\xe9' >server; ln server ../outside
     chmod g+s .; setfacl -m d:u:nobody:rwx .`,
   );
@@ -458,3 +462,22 @@ asRoot('A1: a directory that has become a link since the comparison is not follo
     t.is(pair.type('b', 'cat outside/file'), 'b\n');
   }
 });
+
+asRoot(
+  'A1: a directory that becomes a link just before tar reads it is not followed',
+  async (t) => {
+    const pair = new Pair(
+      t,
+      'mkdir -p app/sub outside; echo listed >app/sub/file; echo secret >outside/file',
+      'mkdir app',
+    );
+    const { order } = await pair.compare();
+    pair.configure({
+      'bin/tar': `#!/bin/sh
+      mv HERE/live/app/sub HERE/live/moved && ln -s ../outside HERE/live/app/sub && exec /bin/tar "$@"`,
+    });
+    const { out } = pair.send(order);
+    t.false(out.includes('secret'));
+    t.true(out.includes('listed\n'));
+  },
+);
