@@ -14,7 +14,7 @@ import {
   Scopes,
 } from '@koi/lib/installation/installation-request';
 import { decodeManifest, type Manifest, shownPath } from '@koi/lib/installation/manifest';
-import { howToDrop, type Scope } from '@koi/lib/installation/scope';
+import { howToDrop, isInScope, rootOf, type Scope } from '@koi/lib/installation/scope';
 import { isOfUnits } from '@koi/lib/installation/unit-scope';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { namesUnits } from '@koi/lib/settings/setting-digests';
@@ -110,7 +110,9 @@ async function findRoute(
     link?.kind === 'link'
       ? await locate(transfer.host, resolve(dirname(here.at), link.content))
       : undefined;
-  return routeOf(path, here, there, linked);
+  const isCopied = (place: string) =>
+    [own, master].every(({ scope }) => isInScope(place, scope) && rootOf(place, scope) !== path);
+  return routeOf(path, here, there, linked, isCopied);
 }
 
 /** Returns why a unit's program must not be copied without the rest of its directory, or undefined if it may. */
@@ -162,6 +164,7 @@ export async function compareFiles(
     if (changesOf(path, own, master).length === 0) return [];
     const route = await findRoute(executor, transfer, path, own, master);
     if (typeof route === 'string') return route;
+    if (route.isLinkOnly) return partsOf(route, []);
     const incomplete = isOfUnit
       ? await objectionToLoneProgram(executor, transfer, route)
       : undefined;

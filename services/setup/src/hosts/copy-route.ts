@@ -1,9 +1,10 @@
 // Decides where the files of one path in `same` go on another host, given the links and mounts on both. A copy creates
 // missing directories above the path, but changes nothing that exists there.
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { CopyPart, Location } from '@koi/lib/installation/installation-request';
 import { type Entry, type MountState, shownPath } from '@koi/lib/installation/manifest';
 import { objectionToComparedPath } from '@koi/lib/settings/same-setting';
+import { applicationOf } from './lone-programs.ts';
 
 /** A path on one host. */
 export interface Side extends Location {
@@ -20,9 +21,11 @@ export interface Route {
   readonly parents: readonly Entry[];
   /** Set if the path itself is a link that has to lead elsewhere. */
   readonly link?: CopyPart;
+  /** Whether only the link is copied, because another path of the scope brings what it leads to. */
+  readonly isLinkOnly?: boolean;
 }
 
-const DEPLOY = "deploy the master's release there, or name its link in same.paths";
+const DEPLOY = "deploy the master's release there";
 
 /** Returns the entry at `place` among the directories and links that lead to a path, or undefined if it is missing. */
 export function entryIn({ way }: Location, place: string): Entry | undefined {
@@ -59,18 +62,22 @@ function layoutDifference(path: string, own: Side, master: Side): string | undef
     ? own.at !== master.at && own.at !== path && master.at !== path
     : own.at !== path || master.at !== path;
   if (!hasOtherLinks) return undefined;
-  return `a link above it does not lead to ${shownPath(dirname(master.at))} on ${own.host}: ${DEPLOY}`;
+  return (
+    `a link above it does not lead to ${shownPath(dirname(master.at))} on ${own.host}: ` +
+    `${DEPLOY}, or name that link in same.paths`
+  );
 }
 
 /**
  * Returns the route for a path, or why there is none, with the remedy. If the path is a link on the master, `linked`
- * says where the same link would lead on the other host.
+ * says where the same link would lead on the other host. `isCopied`: whether another path includes a place.
  */
 export function routeOf(
   path: string,
   own: Side,
   master: Side,
   linked: Location | undefined,
+  isCopied: (place: string) => boolean,
 ): Route | string {
   const objection =
     whyUnsafe(path, master) ?? whyUnsafe(path, own) ?? layoutDifference(path, own, master);
@@ -90,11 +97,16 @@ export function routeOf(
   }
   // Writing through the host's link would overwrite its present release, which a rollback may need.
   const further = above(source, linked).filter((one) => !parents.includes(one));
-  const wouldBeIncomplete =
-    further.length > 0 && (before || entryIn(master, source)?.kind === 'file');
+  const isFile = entryIn(master, source)?.kind === 'file';
+  const wouldBeIncomplete = further.length > 0 && (before || isFile);
   const isReached = linked.place === source && entryIn(linked, source)?.kind !== 'link';
-  if (wouldBeIncomplete || !isReached)
-    return `the master's link would not lead to a complete ${shownPath(source)} on ${own.host}: ${DEPLOY}`;
   const link = { source: master.at, target: own.at, changes: [{ below: '', before, after }] };
-  return { source, target: source, parents: [...parents, ...further], link };
+  if (isReached && !wouldBeIncomplete)
+    return { source, target: source, parents: [...parents, ...further], link };
+  const next = resolve(dirname(master.at), after.content);
+  if (isCopied(next)) return { source, target: source, parents, link, isLinkOnly: true };
+  return (
+    `the master's link would not lead to a complete ${shownPath(source)} on ${own.host}: ` +
+    `${DEPLOY}, or add ${shownPath((isFile && applicationOf(next)) || next)} to same.paths`
+  );
 }

@@ -481,3 +481,19 @@ asRoot(
     t.true(out.includes('listed\n'));
   },
 );
+
+asRoot('K6: a program that is a link is copied with the directory that it leads to', async (t) => {
+  const master = `mkdir -p bin shop/2/bin; echo 2 | tee shop/2/data >shop/2/bin/app; ln -s 2 shop/current
+    ln -s ../shop/2/bin/app bin/direct; ln -s ../shop/current/bin/app bin/indirect`;
+  for (const [program, directory] of [
+    ['bin/direct', 'shop/2'],
+    ['bin/indirect', 'shop/current'],
+  ] as const) {
+    const refusal = await new Pair(t, master, ':', [program]).copy();
+    t.true(refusal.endsWith(`/live/${directory} to same.paths`), refusal);
+    const pair = new Pair(t, master, ':', [program, directory]);
+    t.is(await pair.copy(), '');
+    t.is(pair.type('b', `test -L ${program}; cat ${program} shop/2/data`), '2\n2\n');
+    t.deepEqual((await pair.compare()).changes, []);
+  }
+});
