@@ -62,6 +62,9 @@ const Manifest = v.object({
   mounts: v.optional(v.record(v.string(), MountState)),
   /** The paths that the survey has found but not compared. Only koi-setup receives them. */
   ignored: v.optional(v.array(v.string())),
+  /** The host's architecture as Node names it, and the compiled programs and libraries. Also only for koi-setup. */
+  processor: v.optional(v.string()),
+  binaries: v.optional(v.array(v.string())),
   /** A directory comes before its contents. */
   entries: v.array(Entry),
 });

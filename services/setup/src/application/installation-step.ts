@@ -15,13 +15,14 @@ import {
 } from '@koi/lib/installation/scope';
 import { scopeWithSuppliers } from '@koi/lib/installation/suppliers';
 import { surveyTree } from '@koi/lib/installation/survey';
-import { walkTree } from '@koi/lib/installation/tree-walk';
+import { type FoundFile, walkTree } from '@koi/lib/installation/tree-walk';
 import { findUnitFiles } from '@koi/lib/installation/unit-files';
 import { withUnitFiles } from '@koi/lib/installation/unit-scope';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import { headerOf } from '../own-host/user-files.ts';
 import { receiveFiles, sendFiles } from './copy-steps.ts';
 import { servicesHere } from './own-services.ts';
 import { packageSetsHere } from './package-closure.ts';
@@ -37,6 +38,10 @@ function withSuppliers(named: Scope, narrow: Narrowing): Scope {
   } catch {
     return narrow(named);
   }
+}
+
+function isBinary({ place, stats }: FoundFile): boolean {
+  return stats.isFile() && headerOf(place).startsWith('\x7fELF');
 }
 
 /** Carries out the request on this host. Returns the lines to print. */
@@ -60,7 +65,12 @@ async function serve(config: Config, request: InstallationRequest): Promise<read
       return [JSON.stringify(locate(request.path))];
     case 'survey': {
       const tree = walkTree(ownScope(request.service, request.scope), request.redirected);
-      const manifest = { ...decodeManifest(surveyTree(tree).manifest), ignored: [...tree.ignored] };
+      const manifest = {
+        ...decodeManifest(surveyTree(tree).manifest),
+        ignored: [...tree.ignored],
+        processor: process.arch,
+        binaries: tree.files.filter(isBinary).map(({ path }) => path),
+      };
       return [JSON.stringify(encodeManifest(manifest).toString('base64'))];
     }
     case 'send':

@@ -30,6 +30,17 @@ export function changesOf(
   const copied = differing.filter(({ entry }) => isCopied(entry));
   const needed = new Set(copied.flatMap(({ entry }) => pathsTo(entry.path)));
   const written = differing.filter(({ kind, entry }) => kind !== 'extra' && needed.has(entry.path));
+  const binaries = new Set(
+    own.processor && own.processor !== master.processor ? master.binaries : [],
+  );
+  const foreign = written.find(
+    ({ kind, entry }) => (kind === 'lacking' || kind === 'content') && binaries.has(entry.path),
+  );
+  if (foreign !== undefined)
+    return (
+      `${shownPath(foreign.entry.path)} is a binary, and the master's processor is ${master.processor} ` +
+      `instead of ${own.processor}: install the right build there, and list it in runner.differs`
+    );
   const present = new Map(own.entries.map((one) => [one.path, one]));
   const staying = [
     ...(own.ignored ?? []),

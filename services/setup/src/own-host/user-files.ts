@@ -1,7 +1,15 @@
 // Reads directories that an application can change. A path has one character for each byte, since a file's name need
 // not be valid UTF-8.
-import { closeSync, constants, lstatSync, openSync, readdirSync, statfsSync } from 'node:fs';
-import { GONE, unless } from '@koi/lib/base/files';
+import {
+  closeSync,
+  constants,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readSync,
+  statfsSync,
+} from 'node:fs';
+import { GONE, unless, withRegularFile } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { roomAt } from '@koi/lib/services/spare-room';
 
@@ -11,6 +19,13 @@ export function statusOf(path: string) {
 
 export function namesIn(path: string): readonly string[] {
   return unless(GONE, () => readdirSync(bytesOf(path), 'latin1')) ?? [];
+}
+
+/** Returns the first 16 bytes of a file, or an empty text if there is no such file. */
+export function headerOf(path: string): string {
+  const header = Buffer.alloc(16);
+  const size = withRegularFile(bytesOf(path), (file) => readSync(file, header));
+  return header.toString('latin1', 0, size ?? 0);
 }
 
 /**

@@ -1,15 +1,8 @@
 // Reads and syncs files that an application may change at any moment. No call here follows a link or waits for a pipe.
-import { type BigIntStats, fsyncSync, readlinkSync, readSync } from 'node:fs';
+import { type BigIntStats, fsyncSync, readlinkSync } from 'node:fs';
 import { digestOfOpenFile, syncDirectoryNow, unless, withRegularFile } from '@koi/lib/base/files';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { namesIn, statusOf } from '../own-host/user-files.ts';
-
-/** Returns the first 16 bytes of a file, or an empty text if there is no such file. */
-export function headerOf(path: string): string {
-  const header = Buffer.alloc(16);
-  const size = withRegularFile(bytesOf(path), (file) => readSync(file, header));
-  return header.toString('latin1', 0, size ?? 0);
-}
 
 export function isSameKind(one: BigIntStats, other: BigIntStats): boolean {
   return one.isFile() ? other.isFile() : one.isSymbolicLink() && other.isSymbolicLink();

@@ -1,7 +1,6 @@
 // Recognises the files that are only valid together with their neighbours. Mixing two hosts' versions of them damages
 // a database, a repository or a mailbox, even if no file is replaced.
-import { namesIn, openBelow, statusOf } from '../own-host/user-files.ts';
-import { headerOf } from './file-contents.ts';
+import { headerOf, namesIn, openBelow, statusOf } from '../own-host/user-files.ts';
 
 const SQLITE_HEADER = 'SQLite format 3\0';
 

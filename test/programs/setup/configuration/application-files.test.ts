@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingProgram, missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { decodeManifest, encodeManifest } from '@koi/lib/installation/manifest';
 import test, { type ExecutionContext } from 'ava';
 import {
   compareFiles,
@@ -60,10 +61,15 @@ class Pair {
     return Object.values(this.#host.read('state/former')).sort();
   }
 
-  async compare() {
+  /** `processor`: the one that b claims to have. */
+  async compare(processor?: string) {
     const scope = { packages: [], paths: this.#paths, skipped: [] };
-    const request = async ({ host, body }: Request) =>
-      printed(JSON.parse(this.#step(host.name as Name, Object(body)).out));
+    const request = async ({ host, body }: Request) => {
+      const answer = JSON.parse(this.#step(host.name as Name, Object(body)).out);
+      if (!processor || host.name === 'a' || Object(body).kind !== 'survey') return printed(answer);
+      const manifest = { ...decodeManifest(Buffer.from(answer, 'base64')), processor };
+      return printed(encodeManifest(manifest).toString('base64'));
+    };
     const [master, host] = [overSsh('a', 'a', 'root'), overSsh('b', 'b', 'root')];
     const found = await compareFiles({ request } as Requester, {
       service: 'web',
@@ -497,3 +503,19 @@ asRoot('K6: a program that is a link is copied with the directory that it leads 
     t.deepEqual((await pair.compare()).changes, []);
   }
 });
+
+asRoot(
+  'K6: a binary is not copied to a host with another processor, but a script is',
+  async (t) => {
+    const pair = new Pair(
+      t,
+      "cp /bin/true binary; echo '#!/bin/sh' >script",
+      'cp /bin/false binary',
+      ['binary', 'script'],
+    );
+    const { changes, obstacles } = await pair.compare('riscv64');
+    t.deepEqual(changes, ['+ script']);
+    t.regex(obstacles.join(), /binary is a binary, .* riscv64.* runner.differs/);
+    t.deepEqual((await pair.compare()).changes, ['~ binary', '+ script']);
+  },
+);
