@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { missingProgram, skipIfMissing } from '../base/needs.fixture.ts';
+import { packageDifferences } from './differences.ts';
 import { impliedPathsOf, pathsImpliedBy, withImpliedPaths } from './implied-paths.ts';
 import { decodeManifest } from './manifest.ts';
 import { type Scope, withoutDifferences } from './scope.ts';
-import { scopeWithSuppliers } from './suppliers.ts';
+import { scopeWithSuppliers, withSuppliersOf } from './suppliers.ts';
 import { type Survey, surveyInstallation } from './survey.ts';
 
 const withDpkg = skipIfMissing(test.serial, missingProgram('dpkg-query', 'dpkg'));
@@ -17,13 +18,13 @@ const withDpkg = skipIfMissing(test.serial, missingProgram('dpkg-query', 'dpkg')
 const MODULE = 'libapache2-mod-php8.4';
 
 /** Makes a web server's directory, and a package that owns a module for it. */
-function webServer(t: ExecutionContext) {
+function webServer(t: ExecutionContext, module = MODULE) {
   const top = mkdtempSync(join(tmpdir(), 'koi-implied-'));
   const run = (lines: string) => execFileSync('bash', ['-ec', lines], { cwd: top });
   run(String.raw`mkdir -p dpkg/{info,updates} web; touch php.load
-    printf 'Package: ${MODULE}\nStatus: install ok installed\nMaintainer: m\n' >dpkg/status
+    printf 'Package: ${module}\nStatus: install ok installed\nMaintainer: m\n' >dpkg/status
     printf 'Architecture: all\nVersion: 1\nDescription: d\n' >>dpkg/status
-    echo $PWD/php.load >dpkg/info/${MODULE}.list`);
+    echo $PWD/php.load >dpkg/info/${module}.list`);
   process.env['DPKG_ADMINDIR'] = join(top, 'dpkg');
   t.teardown(() => rmSync(top, { recursive: true }));
   return { run, scope: { packages: [], paths: [join(top, 'web')], skipped: [] } };
@@ -64,6 +65,23 @@ withDpkg('K6: a listed PHP module brings /etc/php, except for what runner.differ
   }
   for (const entry of ['/etc/php', `package:${MODULE}`, 'web.same'])
     for (const { paths } of scopesWith(entry)) t.false(paths.includes('/etc/php'), entry);
+});
+
+withDpkg("K6: uWSGI's PHP plugin brings /etc/php, and a standby needs it too", (t) => {
+  const plugin = 'uwsgi-plugin-php';
+  const { run, scope } = webServer(t, plugin);
+  const named = { ...scope, packages: ['uwsgi-core'] };
+  t.false(hasPhp(surveyInstallation(scope)));
+  const master = surveyInstallation(named);
+  t.true(hasPhp(master));
+  t.true(scopeWithSuppliers(named).paths.includes('/etc/php'));
+  run('sed -i s/plugin-php/plugin-python3/ dpkg/status');
+  const standby = surveyInstallation(named);
+  t.false(hasPhp(standby));
+  const wanted = decodeManifest(master.manifest);
+  t.like(packageDifferences(withSuppliersOf(wanted, decodeManifest(standby.manifest)), wanted), [
+    { name: plugin, own: undefined },
+  ]);
 });
 
 test('K6: the packages that only fill /etc/php do not keep it in the scope', (t) => {

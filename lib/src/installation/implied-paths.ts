@@ -22,6 +22,11 @@ export function runsPhp(name: string): boolean {
   return /(^|-)php[\d.]*(-|$)/.test(name);
 }
 
+/** Returns the packages that make these run PHP, but have no file in /etc by which a survey could find them. */
+export function phpPluginsFor(packages: readonly string[]): readonly string[] {
+  return packages.some((name) => /^uwsgi(-|$)/.test(name)) ? ['uwsgi-plugin-php'] : [];
+}
+
 export function pathsImpliedBy(packages: readonly string[]): ImpliedPaths {
   const reasons = packages.filter(runsPhp);
   return reasons.length === 0 ? {} : { [PHP]: reasons };
@@ -38,7 +43,7 @@ export function impliedPathsOf(
 ): ImpliedPaths {
   // Otherwise the path would keep itself in the scope after the module has been removed.
   const suppliers = files.flatMap(({ path, supplier }) => (!isWithin(path, PHP) && supplier) || []);
-  const names = new Set([...named.packages, ...suppliers]);
+  const names = new Set([...named.packages, ...suppliers, ...phpPluginsFor(named.packages)]);
   return pathsImpliedBy(compared.packages.filter((name) => names.has(name)));
 }
 

@@ -2,7 +2,7 @@
 // are compared as if `same` named them, since a server cannot start with the configuration of a missing module.
 import { hash } from 'node:crypto';
 import { isWithin } from '../services/file-directories.ts';
-import { impliedPathsOf, withImpliedPaths } from './implied-paths.ts';
+import { impliedPathsOf, phpPluginsFor, withImpliedPaths } from './implied-paths.ts';
 import {
   filesOfPackages,
   filesOfUcf,
@@ -63,9 +63,10 @@ function newTo({ packages, skippedPackages = [] }: Scope, names: Iterable<string
     .sort();
 }
 
-/** Adds the installed suppliers to a scope. Also returns which of the scope's packages are installed. */
+/** Adds the installed suppliers and PHP plugins to a scope. Also returns its installed packages. */
 export function widenScope(scope: Scope, { byPlace }: Suppliers) {
-  const packages = [...installedPackages([...scope.packages, ...newTo(scope, byPlace.values())])];
+  const candidates = newTo(scope, [...byPlace.values(), ...phpPluginsFor(scope.packages)]);
+  const packages = [...installedPackages([...scope.packages, ...candidates])];
   const added = newTo(
     scope,
     packages.map(({ name }) => name),
@@ -89,18 +90,18 @@ export function scopeWithSuppliers(named: Scope, narrow: Narrowing = (scope) => 
   return wider === named ? scope : walkForSuppliers(narrow(wider)).scope;
 }
 
-/** Adds the master's suppliers to a standby's manifest. Its own survey misses those whose files it lacks. */
+/** Adds the master's suppliers and PHP plugins to a standby's manifest. Its own survey misses those that it lacks. */
 export function withSuppliersOf(
   master: Manifest,
   own: Manifest,
   lookUp = installedPackages,
 ): Manifest {
-  const names = newTo(
-    own.scope,
-    master.entries.flatMap(({ path, supplier }) =>
+  const names = newTo(own.scope, [
+    ...master.entries.flatMap(({ path, supplier }) =>
       supplier !== undefined && isInScope(path, own.scope) ? supplier : [],
     ),
-  );
+    ...phpPluginsFor(own.scope.packages).filter((name) => master.scope.packages.includes(name)),
+  ]);
   return {
     ...own,
     scope: { ...own.scope, packages: [...own.scope.packages, ...names] },
