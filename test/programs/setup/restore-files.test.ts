@@ -240,6 +240,16 @@ test('no part of a live Git repository is added or replaced, but a missing one i
   );
 });
 
+test('a file in the working tree of a live Git repository is never replaced', async (t) => {
+  const site = new Site(
+    t,
+    `git init -q "$D/tree"; put "$D/linked/.git" 'gitdir: ../tree/.git' 5
+    for name in tree/src/page linked/page outside; do put "$D/$name" live 5; put "$B/$name" aside 5; done`,
+  );
+  t.regex(await site.restore(REPLACE), /replaced: 1 file.*Git repository: 2 files.*working tree/s);
+  t.is(site.sh('cd "$D"; cat tree/src/page linked/page outside'), 'live live aside');
+});
+
 test('a live mailbox gets the mails that it lacks, but no index and no second copy of a mail', async (t) => {
   const site = new Site(
     t,

@@ -23,6 +23,8 @@ interface Place {
   readonly copy: string;
   /** Its path below the service's directory. */
   readonly below: string;
+  /** Whether a live directory above it is the top of a Git working tree. */
+  readonly isInWorkingTree?: boolean;
 }
 
 export interface Finding extends Place {
@@ -48,6 +50,7 @@ export function* compare(place: Place, maildir?: string): Generator<Finding> {
     return;
   }
   const present = namesIn(live).filter((name) => name !== WORK_DIRECTORY);
+  const isInWorkingTree = place.isInWorkingTree || present.includes('.git');
   const isMailboxPart = mailboxPartsIn(present);
   const mails = maildir === undefined ? undefined : mailsIn(maildir);
 
@@ -59,7 +62,7 @@ export function* compare(place: Place, maildir?: string): Generator<Finding> {
     const [own, other] = [statusOf(from), statusOf(to)];
     if (own && other) {
       if (!isSameKind(own, other)) return 'other-kind';
-      return name === '.git' ? 'repository' : 'differs';
+      return isInWorkingTree ? 'repository' : 'differs';
     }
     const mail = mails?.get(mailIdOf(name));
     if (maildir === undefined || mail === undefined) return 'missing';
@@ -76,7 +79,10 @@ export function* compare(place: Place, maildir?: string): Generator<Finding> {
     const parts = isDirectory ? undefined : databasePartsOf(name, [copy, live]);
     if (inner !== undefined) {
       const next = { live: inner.path, copy: `${copy}/${name}`, below: `${below}/${name}` };
-      yield* compare(next, name === 'new' || name === 'cur' ? live : undefined);
+      yield* compare(
+        { ...next, isInWorkingTree },
+        name === 'new' || name === 'cur' ? live : undefined,
+      );
     } else if (parts !== undefined) {
       const own = parts.filter((part) => names.delete(part));
       yield { ...place, result: compareDatabase(place, parts, own), names: own };

@@ -11,7 +11,8 @@ const REMEDIES: Readonly<Record<Exclude<Obstacle, 'differs'>, string>> = {
     'and open it there with sqlite3.',
   repository:
     'To recover commits, push them again from a clone. Or copy the live repository to another directory, ' +
-    'copy these files over it, and fetch from there.',
+    'copy these files over it, and fetch from there. ' +
+    'If you need a file of a working tree, copy it by hand.',
   mailbox:
     "Keep a mailbox's live index. If a message is still missing, " +
     "import it with the mail server's own tool, such as `doveadm import`.",
