@@ -82,7 +82,7 @@ class Site {
 
   async step(host: string, body: unknown) {
     const request = { ...v.parse(RestoreRequest, body), state: `${this.folder}/${host}` };
-    const reads = request.step === 'receive' || request.step === 'drop';
+    const reads = ['receive', 'drop', 'preview'].includes(request.step);
     await using pipe = await open(`${this.folder}/pipe`, reads ? 'r' : 'w');
     const answer = takeStep(request, pipe.fd, pipe.fd);
     this.afterStep(request.step);
@@ -135,6 +135,20 @@ test('R5: by default, missing files are added, and those that differ stay aside'
     '1 2 3 4 5 box old added older live same own box/cur box/new old/empty',
   );
   t.is(site.sh('ls "$B"; find . -name kept'), '2 3 5');
+});
+
+test('--dry-run shows which files the master lacks or has in another version', async (t) => {
+  const site = new Site(
+    t,
+    `${VERSIONS}; put "$B/new/"$'\\xff' 1 5; ln -s 1 "$B/link"; ln -s 2 "$D/link"
+    put out/x 1 5; put "$B/sub/x" 1 5; ln -s "$PWD/out" "$D/sub"`,
+  );
+  const before = site.sh('find b "$D" -ls');
+  const said = await site.restore({ dryRun: true });
+  t.regex(said, /missing on the master: 3 files\n.*\/1"\n.*\/new\/.*\n.*\/sub\/x"\n/);
+  t.regex(said, /different on the master: 4 files\n.*\/2"\n.*\/3"\n.*\/5"\n.*\/link"\n/);
+  t.regex(said, /already on the master: 1 file\n.*\/4"\n/);
+  t.is(site.sh('find b "$D" -ls'), before);
 });
 
 test('what is not from a failed master is only added with --all', async (t) => {

@@ -24,11 +24,16 @@ export async function reportFinds(
   finds: readonly Find[],
   { dryRun, dismiss, from }: RestoreOptions,
 ): Promise<void> {
-  for (const { host, notes, others, strays } of finds) {
+  for (const { host, notes, others, strays, parcels } of finds) {
     const isEmpty = notes.length + others.length + strays.length === 0;
     const what = from ? `files in ${from.directory}` : `set aside ${isEmpty ? 'no ' : ''}files`;
     const lines = dismiss ? [...notes, ...strays] : dryRun ? notes : [];
     await restore.say(`${restore.service}: ${host.name} has ${what}`, lines);
+    for (const parcel of dryRun && !dismiss ? parcels : [])
+      await restore.say(
+        `compared with ${parcel.directory} on ${restore.master.name}, these files are:`,
+        await restore.preview(host, parcel),
+      );
   }
 }
 

@@ -38,6 +38,7 @@ export const RestoreRequest = v.variant('step', [
   }),
   v.object({ step: v.literal('tidy'), state: Directory, directories: listOf(Directory) }),
   v.object({ step: v.literal('dismiss'), state: Directory, entries: listOf(Name) }),
+  v.object({ step: v.picklist(['list', 'preview']), state: Directory, parcel: Parcel }),
   v.object({
     step: v.picklist(['pack', 'receive', 'compare', 'merge', 'receipt', 'drop']),
     state: Directory,

@@ -2,12 +2,14 @@
 import { spawnSync } from 'node:child_process';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { type Arrival, clearWork, receiveParcel, withArrival } from './arriving-files.ts';
 import { dismissEntries, dropReceived } from './aside-files.ts';
 import { mergeParcel, offerReplacements } from './parcel-merge.ts';
+import { listParcel, previewParcel } from './parcel-preview.ts';
 import { type Parcel, type RestoreAnswer, RestoreRequest } from './restore-request.ts';
 import { surveyShelves } from './shelf-survey.ts';
 
@@ -47,9 +49,10 @@ function tar(
 }
 
 /** Runs cat, and returns its output. Node's own synchronous calls fail on a pipe that is not ready. */
-function cat(file: string, input: Stream, output: number | 'pipe'): string {
+function cat(file: string, input: Stream | Buffer, output: number | 'pipe'): string {
   const { status, stdout, stderr, error } = spawnSync('cat', [file], {
-    stdio: [input, output, 'pipe'],
+    ...(typeof input === 'object' && { input }),
+    stdio: [typeof input === 'object' ? 'pipe' : input, output, 'pipe'],
     encoding: 'latin1',
     maxBuffer: Infinity,
   });
@@ -59,8 +62,8 @@ function cat(file: string, input: Stream, output: number | 'pipe'): string {
 }
 
 /**
- * Carries out a request. `pack` and `receipt` write to the descriptor `output`, and `receive` and `drop` read that from
- * `input`.
+ * Carries out a request. `list`, `pack` and `receipt` write to the descriptor `output`, and `preview`, `receive` and
+ * `drop` read that from `input`.
  */
 export function takeStep(request: RestoreRequest, input = 0, output = 1): Partial<RestoreAnswer> {
   const { state } = request;
@@ -72,6 +75,11 @@ export function takeStep(request: RestoreRequest, input = 0, output = 1): Partia
     case 'dismiss':
       dismissEntries(state, request.entries);
       return {};
+    case 'list':
+      cat('-', bytesOf(listParcel(state, request.parcel)), output);
+      return {};
+    case 'preview':
+      return { notes: previewParcel(request.parcel, cat('-', input, 'pipe')) };
     case 'pack': {
       const { shelf, directory, times } = request.parcel;
       const words = ['--create', '--format=posix', '--sparse', '--no-unquote', '--'];
@@ -113,7 +121,7 @@ export const run: Run = async ({ terminal }, [text = '']) => {
   const request = parseMessage(RestoreRequest, text, 'the request', misused);
   try {
     const answer = takeStep(request);
-    if (request.step === 'pack' || request.step === 'receipt')
+    if (['list', 'pack', 'receipt'].includes(request.step))
       for (const note of answer.notes ?? []) terminal.err(`${note}\n`);
     else terminal.out(`${JSON.stringify(answer)}\n`);
   } catch (error) {

@@ -23,7 +23,12 @@ import {
   takeSteps,
 } from '../hosts/setup-steps.ts';
 import { groupOf, reportedOn } from '../leaving/departure-choice.ts';
-import { type Obstacle, RestoreAnswer, type RestoreRequest } from './restore-request.ts';
+import {
+  type Obstacle,
+  type Parcel,
+  RestoreAnswer,
+  type RestoreRequest,
+} from './restore-request.ts';
 
 /** `from`: the request whose output this one reads. */
 export type Work = Readonly<{ kind: 'request'; request: Request; from?: Request }>;
@@ -97,6 +102,17 @@ export class ServiceRestore {
   async ask(host: Member, request: WithoutState<RestoreRequest>): Promise<RestoreAnswer> {
     const said = await this.#executor.request(this.requestTo(host, request));
     return answerFrom(host.name, said, RestoreAnswer);
+  }
+
+  /** Compares a host's parcel with the master's live files, and changes nothing. Returns lines for the user. */
+  async preview(host: Member, parcel: Parcel): Promise<readonly string[]> {
+    const { master } = this;
+    const said = await this.#executor.pipe(
+      this.requestTo(host, { step: 'list', parcel }),
+      this.requestTo(master, { step: 'preview', parcel }),
+    );
+    const names = host === master ? host.name : `${host.name} or ${master.name}`;
+    return answerFrom(names, said, RestoreAnswer).notes;
   }
 
   async take(steps: readonly StepOf<Work>[]): Promise<void> {
