@@ -167,7 +167,7 @@ async function printResult(
   const [outage] = outagesOfMaster({ master, runners });
   const obstacle = maintenance
     ? 'maintenance is on'
-    : (outage ?? whyNoFailover(seen) ?? difference);
+    : (outage ?? whyNoFailover(seen) ?? difference ?? (blocked.join('; ') || undefined));
   const standbys = targets.filter((host) => host.name !== master && canBeMaster(host, draft));
   const place = hasRole(draft.agent.name, 'pooler') ? namesOf(targets) : master;
   const successors = place === master ? `, and ${namesOf(standbys)} can take over` : '';

@@ -9,7 +9,7 @@ import { isOfComparison } from '@koi/lib/protocol/service-health';
 import { outageOf, staysDown } from '@koi/lib/protocol/service-outage';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { filesServicesIn } from '../hosts/files-services.ts';
-import { whyNotReady } from '../hosts/host-readiness.ts';
+import { SETTLES_IN, whyNotReady } from '../hosts/host-readiness.ts';
 import { groupOf } from './adding-survey.ts';
 import type { AddingWait } from './adding-work.ts';
 
@@ -198,12 +198,28 @@ export function differencesIn(group: Group, result: CheckResult): readonly strin
   );
 }
 
-/** Returns why the service is not protected by a failover yet, or undefined if it is. */
-function whyBlocked(group: Group, { service }: AddingWait): Delay | undefined {
+/**
+ * Whether only faults that the addition has not caused are left: failed checks of other services, or of the master's
+ * data. A pending check, or one that the new service fails on a standby, is a reason to wait.
+ */
+function hasOnlyEarlierFaults(group: NonNullable<Group>, service: string): boolean {
+  const areEarlier = group.runners.flatMap(({ name: host, services }) =>
+    services.flatMap(({ name, checks }) =>
+      checks
+        .filter(({ result }) => result === CheckResult.FAILED)
+        .map(({ untried }) => !untried && (name !== service || host === group.master)),
+    ),
+  );
+  return areEarlier.length > 0 && areEarlier.every(Boolean);
+}
+
+/** Returns why the service is not protected by a failover yet. Undefined if it is, or if waiting would not help. */
+function whyBlocked(group: Group, { service }: AddingWait, waited: Duration): Delay | undefined {
   if (!group?.master) return { missing: group?.waiting || 'nobody is master' };
   // Waiting would not help. The command ends with the difference and its remedy.
   if (differencesIn(group, CheckResult.FAILED).length > 0) return undefined;
-  if (group.blocked.length > 0) return { missing: group.blocked.join('; ') };
+  const staysBlocked = waited > SETTLES_IN && hasOnlyEarlierFaults(group, service);
+  if (group.blocked.length > 0 && !staysBlocked) return { missing: group.blocked.join('; ') };
   const own = serviceOn(group, group.master, service);
   const outage = own && outageOf(own);
   if (outage !== undefined) return { missing: `${service} on ${group.master}: ${outage}` };
@@ -227,7 +243,7 @@ export function delayOf(
   if (wait.kind === 'await-promotion') return whyUnpromoted(group, wait, waited);
   if (wait.kind === 'await-restartable') return whyUnloaded(group, wait);
   const delay =
-    wait.kind === 'await-hosts' ? whyHostsUnready(cluster, wait) : whyBlocked(group, wait);
+    wait.kind === 'await-hosts' ? whyHostsUnready(cluster, wait) : whyBlocked(group, wait, waited);
   if (delay !== undefined && !delay.isBusy && waited > CHECK_AGE_MAX) requireListener(group);
   return delay;
 }

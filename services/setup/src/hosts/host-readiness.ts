@@ -8,6 +8,7 @@ import {
   ReadReplicaState,
   type Service,
 } from '@koi/gen/koi/cluster/v1/service_pb';
+import type { Duration } from '@koi/lib/base/time';
 import {
   describeRestartHarm,
   describeStepDownLoss,
@@ -17,6 +18,9 @@ import { checks as wireChecks } from '@koi/lib/protocol/wire-health';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from './cluster-survey.ts';
 import { replicaStates } from './replica-hosts.ts';
+
+/** The time after a change for which a check may fail, and then pass without anybody's help. */
+export const SETTLES_IN: Duration = 30_000;
 
 /** Returns why the elector `name` cannot vote. Undefined if it can, or if the host is not in the elector list. */
 export function whyNoVote({ electors }: Cluster, name: string): string | undefined {

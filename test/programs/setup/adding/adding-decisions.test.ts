@@ -831,6 +831,20 @@ test('add-service: a cluster that stays BLOCKED is a failure, with the reason', 
   t.notRegex(said, /READY: /);
 });
 
+test('add-service: a fault that it has not caused ends the wait, and is named', async (t) => {
+  const services = { '70-web': 'agent: command' };
+  const add = (host: 'a' | 'b', service: string) => {
+    const hosts = { a: { ...FILLED, services }, b: { ...EMPTY, services } };
+    const faulty = { ...hosts[host], fails: { service, check: 'sorts-correctly' } };
+    return tryAdding({ hosts: { ...hosts, [host]: faulty }, blocked: 'run REINDEX' }, 'postgresql');
+  };
+  for (const { said, failure } of [await add('a', 'postgresql'), await add('b', 'web')]) {
+    t.is(failure, '');
+    t.regex(said, /postgresql runs on a\. Not READY: run REINDEX/);
+  }
+  t.regex((await add('b', 'postgresql')).failure, /run REINDEX.*cannot fail over yet/s);
+});
+
 test('add-service: a single host is not READY, and is not waited for', async (t) => {
   const { said } = await tryAdding({ hosts: { a: FILLED }, blocked: 'a is alone' }, 'postgresql');
   t.regex(said, /postgresql runs on a\. Not READY: /);

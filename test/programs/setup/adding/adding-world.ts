@@ -37,6 +37,8 @@ export interface HostSketch
   readonly watchdog?: WatchdogState;
   /** A check that warns for each of its promoted services. */
   readonly warns?: string;
+  /** A check that fails there, and the service that has it. */
+  readonly fails?: { readonly service: string; readonly check: string };
   /** The packages of the primary's extensions that it lacks. */
   readonly extensions?: readonly string[];
   /** Why each new service fails there. */
@@ -221,7 +223,7 @@ export class AddingWorld {
     master: string,
   ): MessageInitShape<typeof ServiceSchema> {
     const age = this.moments.now() - since;
-    const { fault, copyFault, down, warns } = host.has;
+    const { fault, copyFault, down, warns, fails } = host.has;
     if (name === down) {
       const checks = [
         { name: RUNNING_CHECK, result: CheckResult.FAILED, text: 'it keeps failing' },
@@ -234,7 +236,10 @@ export class AddingWorld {
     }
     if (age < STARTS_IN) return { name, state: ServiceState.STARTING, onProbation: true };
     const warnings = warns ? [{ name: warns, result: CheckResult.WARNING }] : [];
-    if (host.name === master) return { name, state: ServiceState.PROMOTED, checks: warnings };
+    const failures =
+      fails?.service === name ? [{ name: fails.check, result: CheckResult.FAILED }] : [];
+    if (host.name === master)
+      return { name, state: ServiceState.PROMOTED, checks: [...warnings, ...failures] };
     if (copyFault !== undefined) {
       const checks = [{ name: 'repair', result: CheckResult.FAILED, text: copyFault }];
       return { name, state: ServiceState.STARTED, checks, progress: { text: 'waits' } };
@@ -244,6 +249,11 @@ export class AddingWorld {
       doneBytes: BigInt(10 * MIB),
       totalBytes: BigInt(40 * MIB),
     };
-    return { name, state: ServiceState.STARTED, ...(age < COPIES_IN && { progress }) };
+    return {
+      name,
+      state: ServiceState.STARTED,
+      checks: failures,
+      ...(age < COPIES_IN && { progress }),
+    };
   }
 }
