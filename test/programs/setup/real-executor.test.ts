@@ -82,7 +82,7 @@ test.serial('answers, pipes and errors lack what a login prints', async (t) => {
 });
 
 test.serial('a failure keeps its hints, and a wrong answer is named but not quoted', async (t) => {
-  hosts(t);
+  const { place } = hosts(t);
   t.is(
     await failureOf(t, { host, command: ['reload-config', 'db'] }),
     'koi: error: on a: this host has no database service named db\n' +
@@ -90,6 +90,10 @@ test.serial('a failure keeps its hints, and a wrong answer is named but not quot
   );
   const unsure = JSON.stringify({ error: 'no answer', hints: [], effect: 'unknown' });
   t.like(await SSH.request(shell(`echo '${unsure}' >&2; exit 3`)), { effect: 'unknown' });
+  const failure = JSON.stringify({ error: 'b has failed', hints: [] });
+  const restart = `#!/bin/sh\nprintf '%s\\n' 'stopping b' 'starting b' '${failure}' >&2; exit 1`;
+  place.write('bin', { 'koi-admin': restart });
+  t.like(await SSH.order(host, { kind: 'restart-all' }), { errors: 'b has failed' });
   t.regex((await SSH.request(shell('koi-setup reload-config db 2>&1'))).out, /^\{"error":/m);
   t.is(
     await failureOf(t, shell(`echo '{"port":"secret"}'`)),

@@ -39,25 +39,32 @@ const STEP_MIN: Duration = 60_000;
 
 const PULSE_EVERY: Duration = 3_000;
 
-/** Runs a command within a limit, and reads koi's failures. `lineWith` passes each host through `at`. */
+/**
+ * Runs a command within a limit, and reads koi's failures. `lineWith` passes each host through `at`. `showsProgress`:
+ * the command's other lines on standard error are not part of its failure.
+ */
 async function run(
   limit: Limit,
   lineWith: (at: (host: Host) => Host) => string,
-  input?: string,
+  {
+    input,
+    showsProgress,
+  }: { readonly input?: string | undefined; readonly showsProgress?: boolean } = {},
 ): Promise<ShellResult> {
   const line = lineWith((host) => withTimeLimit(host, limit, 'env', `${ERROR_FORMAT}=json`));
   const said = await runLine(line, typeof limit === 'number' ? limit : undefined, input);
-  const refusals = said.errors.split('\n').map((text): v.InferOutput<typeof Refusal> => {
+  const lines = said.errors.split('\n').map((text) => {
     const { success, output } = v.safeParse(jsonOf(Refusal), text);
-    return success ? output : { error: text, hints: [] };
+    return { isRefusal: success, ...(success ? output : { error: text, hints: [] }) };
   });
-  // The other lines next to such a failure are koi-admin's progress.
-  const ofChange = refusals.find(({ effect }) => effect !== undefined);
+  const own = lines.filter(({ isRefusal }) => isRefusal);
+  const refusals: readonly v.InferOutput<typeof Refusal>[] =
+    showsProgress && own.length > 0 ? own : lines;
   return {
     ...said,
-    errors: ofChange?.error ?? refusals.flatMap(({ error }) => error || []).join('\n'),
+    errors: refusals.flatMap(({ error }) => error || []).join('\n'),
     hints: [...refusals, said].flatMap(({ hints = [] }) => hints),
-    effect: ofChange?.effect,
+    effect: refusals.find(({ effect }) => effect !== undefined)?.effect,
   };
 }
 
@@ -75,7 +82,7 @@ function act(action: ShellAction, limit: Duration): Promise<ShellResult> {
         host: at(action.host),
         ...('from' in action && { from: at(action.from) }),
       }),
-    'input' in action ? action.input : undefined,
+    'input' in action ? action : {},
   );
 }
 
@@ -85,15 +92,14 @@ function stepsWithin(timeout?: Duration): Pick<Executor, 'request' | 'pipe' | 'o
   const limitOf = ({ limit: own = limit }: Request) =>
     typeof own === 'number' ? (timeout ?? own) : own;
   return {
-    request: (one) =>
-      run(limitOf(one), (at) => requestLine({ ...one, host: at(one.host) }), one.input),
+    request: (one) => run(limitOf(one), (at) => requestLine({ ...one, host: at(one.host) }), one),
     pipe: (from, to) =>
       run(
         limitOf(to),
         (at) => pipeLine({ ...from, host: at(from.host) }, { ...to, host: at(to.host) }),
-        from.input,
+        from,
       ),
-    order: (host, order) => run(limit, (at) => orderLine(at(host), order)),
+    order: (host, order) => run(limit, (at) => orderLine(at(host), order), { showsProgress: true }),
     act: (action) => act(action, limit),
   };
 }
@@ -199,7 +205,7 @@ export const SSH: Executor = {
 
 /** Runs a shell command on a host as root, and returns its output. Throws if it fails. */
 async function answerOf(host: Host, line: string, limit = ANSWER_MAX, input = ''): Promise<string> {
-  return outputFrom(host.name, await run(limit, (at) => on(at(host), line), input));
+  return outputFrom(host.name, await run(limit, (at) => on(at(host), line), { input }));
 }
 
 async function digestFrom(host: Host, line: string): Promise<string> {
