@@ -59,7 +59,7 @@ export function verdictOn(entry: Entry, root: Root, evidence: RemovalEvidence): 
   if (name === '') return entry.isRemovable ? 'spare' : 'protected';
   if (entry.isMountPoint && name !== 'pg_wal') return 'mounted';
   const isUsual = kind === 'link' ? OWN_LINK.test(name) : kind !== 'other';
-  const isMade = isUsual && isMadeIn(root.kind, name);
+  const isMade = isUsual && (isMadeIn(root.kind, name) || /(^|\/)\.[^/]+\.koi-former$/.test(name));
   if (!isMade && !contains(evidence.configuration))
     return contains(evidence.used) ? 'used' : 'unknown';
   if (evidence.unarchived.has(/([^/]+?)(\.ready)?$/.exec(name)?.[1] ?? '')) return 'unarchived';

@@ -22,6 +22,8 @@ test('all files of the old version go, with their parts on other disks', async (
     'space/PG_18_202506291/5/16401': 'rows',
     'etc/15/main/postgresql.conf': "Include_Dir'conf.d'\r\n",
     'etc/15/main/conf.d/own.conf': '',
+    'etc/15/main/conf.d/.removed.conf.koi-former': '',
+    'etc/15/main/.postgresql.conf.koi-former': '',
     '18/main/pg_wal': '-> /wal/koi.18',
     '18/main/pg_tblspc/16400': '-> /space',
   });
