@@ -219,6 +219,8 @@ export const UpgradeFacts = v.object({
   /** Its services with the agent `postgresql`. `pauseLimit`: for how many milliseconds their poolers hold clients. */
   services: v.array(v.object({ service: v.string(), pauseLimit: v.optional(v.number()) })),
   upgrade: v.optional(Upgrade),
+  /** The load average of the last minute, divided by the number of processors. */
+  load: v.optional(v.number()),
 });
 
 export type UpgradeFacts = v.InferOutput<typeof UpgradeFacts>;

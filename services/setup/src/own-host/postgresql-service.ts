@@ -1,5 +1,6 @@
 // `koi-setup describe-postgresql`: prints this host's PostgreSQL services and its last major upgrade, as JSON.
 import { existsSync, readFileSync } from 'node:fs';
+import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Config } from '@koi/lib/config/config';
@@ -82,6 +83,12 @@ export const run: Run = async (session) => {
       .map(({ variables }) => Number(variables['KOI_SET_PAUSE_LIMIT']));
     return { service: name, pauseLimit: limits.length === 0 ? undefined : Math.min(...limits) };
   });
-  const facts: UpgradeFacts = { service: services[0]?.service, services, upgrade: storedUpgrade() };
+  const load = (loadavg()[0] ?? 0) / availableParallelism();
+  const facts: UpgradeFacts = {
+    service: services[0]?.service,
+    services,
+    upgrade: storedUpgrade(),
+    load,
+  };
   session.terminal.out(`${JSON.stringify(facts)}\n`);
 };

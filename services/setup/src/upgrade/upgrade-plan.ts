@@ -15,7 +15,7 @@ import { type DatabaseGroup, groupWith, isStrict } from './database-group.ts';
 import { describeRemoval } from './removal-plan.ts';
 import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
 
-/** The estimated duration of the steps besides the conversion of the schema. */
+/** The estimated duration of the steps besides the conversion of the schema, if no processor is overloaded. */
 const STEPS_TAKE: Duration = 12_000;
 
 /** The PostgreSQL service to upgrade. */
@@ -27,9 +27,11 @@ export interface Database {
 }
 
 /** Returns what the hosts that have a service have told about it. */
-function copiesOf(service: string, { facts }: UpgradeHosts) {
+function copiesOf(service: string, { facts }: Pick<UpgradeHosts, 'facts'>) {
   return [...facts].flatMap(([name, own]) =>
-    own.services.flatMap((one) => (one.service === service ? { ...one, name } : [])),
+    own.services.flatMap((one) =>
+      one.service === service ? { ...one, name, load: own.load } : [],
+    ),
   );
 }
 
@@ -136,12 +138,14 @@ export function describeMoves(moves: Upgrade['moves']): readonly string[] {
  * Returns sentences on how long nobody can write, and what clients notice. `rehearsal`: the duration of the trial
  * restore.
  */
-function describePause(
+export function describePause(
   service: string,
-  hosts: UpgradeHosts,
+  hosts: Pick<UpgradeHosts, 'facts'>,
   rehearsal: Duration,
 ): readonly string[] {
-  const estimate = Math.ceil((STEPS_TAKE + rehearsal) / 5_000) * 5_000;
+  // Each step waits for the slowest host. The rehearsal has already run under that load.
+  const slowdown = Math.max(1, ...copiesOf(service, hosts).map(({ load = 0 }) => load));
+  const estimate = Math.ceil((slowdown * STEPS_TAKE + rehearsal) / 5_000) * 5_000;
   const stop =
     `clients cannot write for about ${formatDuration(estimate)}, ` +
     "and the master's other services are demoted during that time";
