@@ -191,7 +191,7 @@ here(
     t.not((await b.attempt('systemctl is-active koi-runner koi-elector')).code, 0);
     const [, remedy = ''] = /stop its server, and run this on that host: (.*)/.exec(err) ?? [];
     await b.type(`systemctl stop postgresql && ${remedy}`);
-    await desk.type(command);
+    t.regex((await desk.attempt(command)).err, /b has joined the cluster, but koi is not READY/);
     await untilVerdict(t, '^BLOCKED.*it lacks [^ ]+redmine.conf');
     t.regex(await witness().type('koi-admin get-cluster'), /redmine \S+ instead of \S+later2/);
     t.deepEqual(await hostsWithTimer(), ['a']);

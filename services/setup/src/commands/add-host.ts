@@ -170,6 +170,13 @@ function planAddition(
   };
   const title = `checks that no pooler is down on ${name}`;
   const awaitPoolers: Step = { kind: 'await-poolers', host: via, names: [name], title };
+  const awaitChecks: Step = {
+    kind: 'await-checks',
+    host: via,
+    name,
+    title: `waits for the checks on ${name}`,
+    leaves: `${name} has joined the cluster`,
+  };
   const subject = { host, runsServices: runs(host.facts, 'runner') };
   return [
     ...(options.package === undefined ? [] : [installation(host, options.package)]),
@@ -203,7 +210,7 @@ function planAddition(
       title: `waits until ${name} is ready`,
     },
     ...(changesList ? electorCountAdvice(wanted) : []),
-    ...(runsServices ? [awaitPoolers] : []),
+    ...(runsServices ? [awaitPoolers, awaitChecks] : []),
   ];
 }
 

@@ -6,7 +6,13 @@ import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, RUNNING_CHECK } from '@koi/lib/protocol/report';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type ElectorList, groupsIn, isHeard, isSameList } from './cluster-survey.ts';
-import { requireRestartable, troubleOn, whyNotReady, whyNoVote } from './host-readiness.ts';
+import {
+  requireRestartable,
+  SETTLES_IN,
+  troubleOn,
+  whyNotReady,
+  whyNoVote,
+} from './host-readiness.ts';
 import { whyOtherWatchdog } from './host-watchdogs.ts';
 import type { ClusterWait } from './host-work.ts';
 import { isDispensable } from './replica-hosts.ts';
@@ -44,6 +50,8 @@ export function whyStillWaiting(
       return whyMasterUnheard(cluster);
     case 'await-newcomer':
       return wait.runsServices ? whyNotServing(cluster, wait.name) : whyNoVote(cluster, wait.name);
+    case 'await-checks':
+      return whyUnchecked(cluster, wait.name, waited);
     case 'await-watchdog':
       return whyOtherWatchdog(cluster, wait.name, wait.device);
     case 'await-unneeded':
@@ -112,6 +120,32 @@ function whyNotServing(cluster: Cluster, name: string): string | undefined {
   }
   // In maintenance no service starts.
   return cluster.maintenance ? whyNoVote(cluster, name) : whyNotReady(cluster, name);
+}
+
+/**
+ * Returns the check on a new host that keeps its group from being READY, or undefined if none does. Throws if it is not
+ * merely pending, and still fails after `SETTLES_IN`.
+ */
+function whyUnchecked(cluster: Cluster, name: string, waited: Duration): string | undefined {
+  // In maintenance no check runs.
+  if (cluster.maintenance) return undefined;
+  const failed = groupsIn(cluster)
+    .filter(({ blocked }) => blocked.length > 0)
+    .flatMap(({ runners }) => runners.find((one) => one.name === name)?.services ?? [])
+    .flatMap(({ name: service, checks }) =>
+      checks
+        .filter(({ result }) => result === CheckResult.FAILED)
+        .map(({ text, untried }) => ({ text: `${service} on ${name}: ${text}`, untried })),
+    );
+  const faults = failed.filter(({ untried }) => !untried).map(({ text }) => text);
+  if (faults.length > 0 && waited >= SETTLES_IN)
+    throw refused(
+      [`${name} has joined the cluster, but koi is not READY`, ...faults].join('\n'),
+      'fix that, and run `koi-setup status` to check the result',
+    );
+  if (failed[0] !== undefined) return failed[0].text;
+  // A check may need a status after the one that has made the host ready.
+  return waited < WATCHED_FOR ? `no check has failed on ${name} so far` : undefined;
 }
 
 function whyStillNeeded(cluster: Cluster, name: string): string | undefined {

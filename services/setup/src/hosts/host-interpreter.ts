@@ -7,6 +7,7 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 import { isOrder, isRepeatable } from '../own-host/admin-orders.ts';
 import { copyRequests, copyToNewHost } from './application-files.ts';
+import { groupsIn } from './cluster-survey.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
 import { pipeLine, type Request, type Requester, requestLine } from './host-request.ts';
 import type { Action, Executor, HostWork, JoiningWork, Step, Wait } from './host-work.ts';
@@ -166,6 +167,16 @@ async function pollWait(executor: Executor, wait: Wait, waited: Duration): Promi
     }
     case 'await-masters':
       return await attemptMasters(executor, wait);
+    case 'await-checks': {
+      const cluster = await executor.cluster(host);
+      const missing = whyStillWaiting(wait, cluster, waited);
+      if (cluster === undefined || missing !== undefined) return waitOutcome(missing);
+      const reasons = new Set(groupsIn(cluster).flatMap(({ blocked }) => blocked));
+      return {
+        kind: 'done',
+        notes: [...reasons].map((text) => `warning: koi is not READY: ${text}`),
+      };
+    }
     case 'await-all-ready':
     case 'await-poolers': {
       const cluster = await executor.cluster(host);

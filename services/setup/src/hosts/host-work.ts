@@ -141,6 +141,8 @@ export type ClusterWait =
   /** Waits until the master of each group that has one is heard. */
   | On<'await-holders'>
   | On<'await-newcomer', { name: string; runsServices: boolean }>
+  /** Waits for the results of the checks on the new host `name`. Fails if one of them keeps koi from being READY. */
+  | On<'await-checks', { name: string }>
   /** Waits until the runner `name` reports that this watchdog works, or without `device` that it has none. */
   | On<'await-watchdog', { name: string; device: string | undefined }>
   | On<'await-unneeded', { name: string }>

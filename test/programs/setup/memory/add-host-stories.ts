@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { create } from '@bufbuild/protobuf';
-import { ServiceSchema } from '@koi/gen/koi/cluster/v1/service_pb';
+import { CheckResult, CheckSchema, ServiceSchema } from '@koi/gen/koi/cluster/v1/service_pb';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { digestOf } from '@koi/lib/settings/setting-digests';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
@@ -10,6 +10,7 @@ import test from 'ava';
 import { prepare } from '../../../../services/setup/src/commands/add-host.ts';
 import { prepare as removeHost } from '../../../../services/setup/src/commands/remove-host.ts';
 import { prepare as setTimes } from '../../../../services/setup/src/commands/set-times.ts';
+import { commandOn } from '../../../../services/setup/src/hosts/host-interpreter.ts';
 import { requireMembers, requireTimes } from './host-invariants.ts';
 import { KILL, quietSession } from './interruptions.ts';
 import { executorOn } from './memory-executor.ts';
@@ -201,6 +202,34 @@ for (const [hosts, hook, says] of [
     t.notRegex(await planned(true), /fence/);
   });
 }
+
+test('add-host: a check that fails on the new host fails the command, and other faults are named', async (t) => {
+  /** Adds d to a cluster that is BLOCKED. Its check is pending for a minute, and then has this result. */
+  async function add(result: CheckResult): Promise<string> {
+    const world = clusterOf({ ...THREE, blank: 'd' });
+    const executor = executorOn(world);
+    let joinedAt: number | undefined;
+    const cluster: typeof executor.cluster = async (host) => {
+      const view = structuredClone(await executor.cluster(host));
+      const [service] = view?.runners.find(({ name }) => name === 'd')?.services ?? [];
+      if (view === undefined || service === undefined) return view;
+      joinedAt ??= world.now;
+      const untried = world.now - joinedAt < 60_000;
+      const check = { name: 'knows-owners', text: 'it has no user shop', untried };
+      service.checks.push(
+        create(CheckSchema, { ...check, result: untried ? CheckResult.FAILED : result }),
+      );
+      return { ...view, blocked: ['a link is slow'] };
+    };
+    const lines: string[] = [];
+    await commandOn({ ...executor, cluster }, prepare)(quietSession(lines), ['d'], FRESH);
+    return lines.join('\n');
+  }
+  await t.throwsAsync(add(CheckResult.FAILED), {
+    message: /^d has joined the cluster, but koi is not READY\n.* on d: it has no user shop$/,
+  });
+  t.regex(await add(CheckResult.PASSED), /warning: koi is not READY: a link is slow/);
+});
 
 test('add-host: a service with files needs rsync, and has no configuration to copy', async (t) => {
   const executor = executorOn(clusterOf({ ...THREE, blank: 'd' }));
