@@ -189,8 +189,10 @@ class Fake {
       demoteMaster: () => this.#take('demote'),
       electMaster: () => this.#take('elect'),
       setMaintenance: ({ on }) => this.#take(`maintenance ${on}`),
-      startRunner: ({ runner }) => this.#take(`start ${runner}`),
-      stopRunner: ({ runner }) => this.#take(`stop ${runner}`),
+      startRunner: ({ runner, ungrouped }) =>
+        this.#take(`start ${runner}${ungrouped ? ' ungrouped' : ''}`),
+      stopRunner: ({ runner, ungrouped }) =>
+        this.#take(`stop ${runner}${ungrouped ? ' ungrouped' : ''}`),
       restartRunners: ({ runners }) => this.#take(['restart', ...runners].join(' ')),
       restartService: async ({ service, runner }) => ({
         ...(await this.#take(`restart-service ${service} ${runner}`.trim())),

@@ -169,12 +169,12 @@ export function setMaintenanceChange(wish: string): ClusterChange {
 }
 
 /** Describes the change that starts the services of a stopped runner. It is complete when they run. */
-export function startChange(runner: string): ClusterChange {
+export function startChange(runner: string, { ungrouped = false } = {}): ClusterChange {
   const goal = (now: Cluster) =>
     isStarted(now, runner) ? `${runner} is running${outagesOn(runnerOf(now, runner))}` : undefined;
   return {
     call: 'startRunner',
-    request: { runner },
+    request: { runner, ungrouped },
     title: `starting ${runner}`,
     goal,
     servingHost: () => runner,
@@ -185,7 +185,7 @@ export function startChange(runner: string): ClusterChange {
  * Describes the change that stops a runner's services. It is complete when they are down and, if the runner was master
  * and another one can be, that one has taken over.
  */
-export function stopChange(runner: string): ClusterChange {
+export function stopChange(runner: string, { ungrouped = false } = {}): ClusterChange {
   const goal = (now: Cluster, before: Cluster) => {
     const found = runnerOf(now, runner);
     if (found?.stopped === false) throw refused(`another command has started ${runner}`);
@@ -194,7 +194,7 @@ export function stopChange(runner: string): ClusterChange {
     if (followed && settledMaster(now) === undefined) return undefined;
     return `${runner} is stopped, ${now.master || 'nobody'} is master${outagesOn(runnerOf(now, now.master))}`;
   };
-  return { call: 'stopRunner', request: { runner }, title: `stopping ${runner}`, goal };
+  return { call: 'stopRunner', request: { runner, ungrouped }, title: `stopping ${runner}`, goal };
 }
 
 /**

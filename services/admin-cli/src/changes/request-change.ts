@@ -34,6 +34,7 @@ export interface ChangeOptions {
   readonly force?: boolean;
   /** The group of services; empty: the default of the API call. */
   readonly group?: string;
+  readonly ungrouped?: boolean;
   /** Whether to wait until the change is complete. By default, if a person waits for the result. */
   readonly wait?: boolean;
   readonly yes?: boolean;

@@ -22,6 +22,8 @@ const ONE_GROUP = [
   'act only on this group of services (default: all services)',
 ] as const;
 
+const UNGROUPED = ['--ungrouped', 'act only on the services that are not in a group'] as const;
+
 /** Builds koi-admin's command tree, with all commands, options and help texts. It prints to `terminal`. */
 export function describeProgram(terminal: Terminal): AdminCommand {
   const program = new AdminCommand('koi-admin')
@@ -257,12 +259,14 @@ Exit codes: 0 every standby has passed, 1 one has failed or was not tried.`)
     .command('start <runner>')
     .description("start a runner's services again after `stop`")
     .option(...ONE_GROUP)
+    .option(...UNGROUPED)
     .examples('start b')
     .changes(change.startChange);
   program
     .command('stop <runner>')
     .description("demote and stop a runner's services, and keep them stopped until you run `start`")
     .option(...ONE_GROUP)
+    .option(...UNGROUPED)
     .examples('stop b')
     .changes(change.stopChange);
   program

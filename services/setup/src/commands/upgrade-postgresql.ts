@@ -334,7 +334,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   const others = names.filter((name) => name !== primary).join(', ');
   const stopping =
     group.group === ''
-      ? 'all services, including those in groups,'
+      ? 'the services that are not in a group'
       : `the services of group ${group.group}`;
   await confirm(
     job,

@@ -7,12 +7,12 @@ type OrderOfKind<Kind extends string, Fields = unknown> = Readonly<
 
 /**
  * A command of koi-admin, as data. `name`: the host that it is about. `returnsAtOnce`: koi-admin does not wait for the
- * result.
+ * result. `ungrouped`: the order leaves the host's groups alone.
  */
 export type Order =
   | OrderOfKind<'maintenance', { isOn: boolean; returnsAtOnce?: boolean }>
-  | OrderOfKind<'start-services', { name: string }>
-  | OrderOfKind<'stop-services', { name: string; returnsAtOnce?: boolean }>
+  | OrderOfKind<'start-services', { name: string; ungrouped?: boolean }>
+  | OrderOfKind<'stop-services', { name: string; ungrouped?: boolean; returnsAtOnce?: boolean }>
   | OrderOfKind<'reconfigure', { name: string }>
   | OrderOfKind<'reconfigure-all'>
   /** Lets the services that have failed try again at once. */
@@ -39,14 +39,21 @@ const WITH_LOSS = ['--accept-loss', '--yes'];
 
 const wait = (returnsAtOnce = false) => (returnsAtOnce ? [] : ['--wait']);
 
+const scope = (ungrouped = false) => (ungrouped ? ['--ungrouped'] : []);
+
 const WORDS: { readonly [Kind in Order['kind']]: (order: Order & { kind: Kind }) => Words } = {
   maintenance: ({ isOn, returnsAtOnce }) => [
     'maintenance',
     isOn ? 'on' : 'off',
     ...wait(returnsAtOnce),
   ],
-  'start-services': ({ name }) => ['start', name],
-  'stop-services': ({ name, returnsAtOnce }) => ['stop', name, ...wait(returnsAtOnce)],
+  'start-services': ({ name, ungrouped }) => ['start', name, ...scope(ungrouped)],
+  'stop-services': ({ name, ungrouped, returnsAtOnce }) => [
+    'stop',
+    name,
+    ...scope(ungrouped),
+    ...wait(returnsAtOnce),
+  ],
   reconfigure: ({ name }) => ['reconfigure', name],
   'reconfigure-all': () => ['reconfigure', '--all'],
   recover: ({ name }) => ['recover', name, '--no-wait'],

@@ -10,12 +10,18 @@ import { type AdoptionWork, type Step, untilReady } from './upgrade-steps.ts';
  * cluster's identifier for the database.
  */
 export function adoptionSteps(
-  { service, names, group: { group } }: Database,
+  { service, names, group: { group, ungrouped } }: Database,
   { primary, moves, version }: Pick<Upgrade, 'primary' | 'moves' | 'version'>,
   identity: string,
 ): readonly Step[] {
   return [
-    { kind: 'stop-services', title: `stops the services on ${names.join(', ')}`, names, group },
+    {
+      kind: 'stop-services',
+      title: `stops the services on ${names.join(', ')}`,
+      names,
+      group,
+      ungrouped,
+    },
     { kind: 'await-stopped', title: 'waits until the services are down', service, names },
     {
       kind: 'adopt',
@@ -23,6 +29,7 @@ export function adoptionSteps(
       service,
       names,
       group,
+      ungrouped,
       primary,
       moves,
       identity,
@@ -66,11 +73,11 @@ export async function adoptData(
   hosts: UpgradeHosts,
   work: AdoptionWork,
 ): Promise<readonly string[]> {
-  const { names, group } = work;
+  const { names, group, ungrouped } = work;
   if (work.kind === 'stop-services') {
     // In this order no standby with the old data is promoted.
     for (const name of names)
-      await hosts.order({ kind: 'stop-services', name, group, returnsAtOnce: true });
+      await hosts.order({ kind: 'stop-services', name, group, ungrouped, returnsAtOnce: true });
     await hosts.order({ kind: 'maintenance', isOn: false, returnsAtOnce: true });
     await hosts.order({ kind: 'demote', returnsAtOnce: true, group });
     return [];
@@ -87,6 +94,6 @@ export async function adoptData(
   });
   await hosts.order({ kind: 'reconfigure-all' });
   await hosts.order({ kind: 'recover-all', group });
-  for (const name of names) await hosts.order({ kind: 'start-services', name, group });
+  for (const name of names) await hosts.order({ kind: 'start-services', name, group, ungrouped });
   return notesOf(answers);
 }

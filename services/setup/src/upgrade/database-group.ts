@@ -21,6 +21,8 @@ export function groupWith(service: string, cluster: Cluster) {
   const primary = own?.find(({ name }) => name === service);
   return {
     ...group,
+    /** Whether the database is in no group, although the cluster has groups. */
+    ungrouped: group.group === '' && cluster.groups.length > 0,
     inSync: replicated.find((one) => one.service === service)?.inSync ?? [],
     isServed: primary?.state === ServiceState.PROMOTED,
     /** Whether the primary runs with other settings than its service has now. */

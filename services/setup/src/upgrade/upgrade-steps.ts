@@ -44,15 +44,18 @@ export type SwitchWork = { readonly upgrade: Upgrade } & (
   | { readonly kind: 'clean'; readonly names: Names }
 );
 
-export type AdoptionWork =
-  | { readonly kind: 'stop-services'; readonly names: Names; readonly group: string }
+export type AdoptionWork = {
+  readonly names: Names;
+  readonly group: string;
+  readonly ungrouped: boolean;
+} & (
+  | { readonly kind: 'stop-services' }
   /** `identity`: what the cluster calls its database. */
-  | ({
-      readonly kind: 'adopt';
-      readonly names: Names;
-      readonly group: string;
-      readonly identity: string;
-    } & Pick<Upgrade, 'service' | 'primary' | 'moves'>);
+  | ({ readonly kind: 'adopt'; readonly identity: string } & Pick<
+      Upgrade,
+      'service' | 'primary' | 'moves'
+    >)
+);
 
 /** Ends the manual mode in which the command has put the group, and waits for a primary. */
 export interface Serve {

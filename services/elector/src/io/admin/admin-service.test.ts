@@ -40,6 +40,20 @@ test('a command to any elector reaches the leader, and its answer comes back', a
   t.is(elector, 'a');
 });
 
+test('start and stop concern all services, one group, or those in no group', async (t) => {
+  const groups: (string | undefined)[] = [];
+  const a = await serve(t, 'a', new Map(), (input) => {
+    if (input.kind !== 'command') return;
+    groups.push(input.group);
+    a.book.answer(input.id, { revision: 7, held: false });
+  });
+  a.state.leader = 'a';
+  await a.client.stopRunner({ runner: 'x' });
+  await a.client.stopRunner({ runner: 'x', group: 'web' });
+  await a.client.startRunner({ runner: 'x', ungrouped: true });
+  t.deepEqual(groups, [undefined, 'web', '']);
+});
+
 test('a relayed call is never relayed again', async (t) => {
   const addresses = new Map<string, string>();
   const a = await serve(t, 'a', addresses);

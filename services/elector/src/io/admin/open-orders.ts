@@ -41,7 +41,7 @@ export function createOpenOrders(feed: (input: Input) => void) {
         id,
         command,
         ...(orderedBy && { orderedBy }),
-        ...(group && { group }),
+        ...(group !== undefined && { group }),
       });
       return answer.promise;
     },
