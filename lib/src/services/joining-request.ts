@@ -29,17 +29,26 @@ export type PackageSets = v.InferOutput<typeof PackageSets>;
 /** A database service of the cluster. `key`: that of the master's server, as in `FoundServer`. */
 export const JoinedDatabase = v.object({ agent: v.string(), settings: Written, key: v.string() });
 
+/** One of Debian's PostgreSQL clusters, such as `17/shop`. */
+const NamedCluster = v.object({
+  key: v.pipe(v.string(), v.regex(/^\d+\/\w[\w.-]*$/)),
+  port: v.number(),
+});
+
+export type NamedCluster = v.InferOutput<typeof NamedCluster>;
+
 export type JoinedDatabase = v.InferOutput<typeof JoinedDatabase>;
 
 /**
  * The request that `koi-setup add-host-step` carries out on a new host. It fails if the host has data of its own in
- * these databases. Then it installs the packages, and moves away the data that they have created. `master` is only for
- * messages.
+ * these databases. Then it creates the clusters, installs the packages, and moves away the data that the packages have
+ * created. `master` is only for messages.
  */
 export const JoiningRequest = v.object({
   master: v.string(),
   databases: listOf(JoinedDatabase),
   packages: listOf(WantedPackage),
+  clusters: v.optional(listOf(NamedCluster)),
 });
 
 export type JoiningRequest = v.InferOutput<typeof JoiningRequest>;

@@ -1,6 +1,5 @@
 // `koi-setup add-service-step REQUEST`: one question or step of `add-service` on this host.
 
-import { existsSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { AddingRequest } from '@koi/lib/services/adding-request';
 import { Logins } from '@koi/lib/services/inventory-request';
@@ -14,6 +13,7 @@ import { installPackages } from '../own-host/package-installer.ts';
 import { tryPort } from '../own-host/port-trial.ts';
 import { FROM_INPUT } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
+import { createCluster, stopCluster } from './debian-clusters.ts';
 import { installRsync } from './files-inventory.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
@@ -23,7 +23,6 @@ import {
   draftedService,
   pooledDatabase,
 } from './server-inventory.ts';
-import { stopCluster } from './server-stop.ts';
 import { checkService, placeService } from './service-placing.ts';
 import { takeTimer } from './timer-takeover.ts';
 
@@ -58,12 +57,8 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       return void (await installRsync());
     case 'forget-host':
       return void (await dropSlotsOf(request.name, services));
-    case 'create-cluster': {
-      const { cluster, port } = request;
-      if (existsSync(`/etc/postgresql/${cluster}/postgresql.conf`)) return undefined;
-      const options = ['--port', `${port}`, '--start-conf', 'manual', '--locale', 'C.UTF-8'];
-      return void runOrThrow(['pg_createcluster', ...options, ...cluster.split('/')]);
-    }
+    case 'create-cluster':
+      return void createCluster(request.cluster, request.port);
     case 'stop-cluster':
       return void (await stopCluster(request.cluster));
     case 'create-data': {

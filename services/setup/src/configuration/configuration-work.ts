@@ -1,6 +1,8 @@
 // The requests that take the primary's configuration to another host.
 import { Findings } from '@koi/lib/services/configuration-copy';
-import { answerFrom, type Request, type Requester } from '../hosts/host-request.ts';
+import { listOf } from '@koi/lib/services/host-inventory';
+import * as v from 'valibot';
+import { answerFrom, answerTo, type Request, type Requester } from '../hosts/host-request.ts';
 import type { Host } from '../hosts/shell-host.ts';
 
 /** A transfer of a service's configuration files from the primary to one host. */
@@ -40,6 +42,23 @@ export async function compareOn(executor: Requester, transfer: Transfer): Promis
     said,
     Findings,
   );
+}
+
+/** The part of a parcel that names the packages of the primary's extensions and libraries. */
+const Needs = v.nullable(
+  v.object({
+    source: v.object({ needs: v.optional(listOf(v.object({ package: v.string() })), []) }),
+  }),
+);
+
+/** Returns the packages with the extensions and libraries that a service's server uses on the primary. */
+export async function packagesUsedOn(
+  executor: Requester,
+  host: Host,
+  service: string,
+): Promise<readonly string[]> {
+  const parcel = await answerTo(executor, { host, command: ['pack-config', service] }, Needs);
+  return parcel?.source.needs.flatMap((need) => need.package || []) ?? [];
 }
 
 /** Prefixes each sentence with the host's name. */

@@ -6,6 +6,7 @@ import { textIn } from '@koi/lib/services/host-inventory';
 import {
   type JoinedDatabase,
   type JoiningRequest,
+  type NamedCluster,
   PackageSets,
 } from '@koi/lib/services/joining-request';
 import { hasAgent } from '@koi/lib/settings/setting-digests';
@@ -13,6 +14,7 @@ import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { askCatalog, askInventory } from '../adding/adding-work.ts';
 import { DATABASE_KINDS } from '../adding/database-kinds.ts';
+import { packagesUsedOn } from '../configuration/configuration-work.ts';
 import { hasComparedFiles, installationRequest, scopesOn } from '../hosts/application-files.ts';
 import { groupsIn, type Survey } from '../hosts/cluster-survey.ts';
 import { answerFrom } from '../hosts/host-request.ts';
@@ -59,16 +61,22 @@ function modelsFor(
   });
 }
 
-/** Returns the model's database services, each with the packages of its server. */
+/** `clusters` has the PostgreSQL cluster of the service, unless the server's package creates it. */
+interface ModelDatabase extends JoinedDatabase {
+  readonly packages: readonly string[];
+  readonly clusters: readonly NamedCluster[];
+}
+
+/** Returns the model's database services, each with the packages of its server and its extensions. */
 async function databasesOf(executor: Executor, { master, services }: Model) {
-  const found: (JoinedDatabase & { readonly packages: readonly string[] })[] = [];
+  const found: ModelDatabase[] = [];
   for (const [agent, kind] of Object.entries(DATABASE_KINDS)) {
     const names = services
       .filter(({ digests = '' }) => hasAgent(digests, agent))
       .map(({ name }) => name);
     const installed =
       names.length === 0 ? [] : (await askCatalog(executor, master, agent)).services;
-    for (const { written: settings } of installed.filter(({ name }) => names.includes(name))) {
+    for (const { name, written: settings } of installed.filter((one) => names.includes(one.name))) {
       const question = { kind: 'inventory', agent, settings, passwords: [] } as const;
       const { servers = [], installer } = await askInventory(executor, master, question);
       const server =
@@ -76,12 +84,16 @@ async function databasesOf(executor: Executor, { master, services }: Model) {
         servers.find(({ isMarked }) => isMarked) ??
         servers[0];
       if (server === undefined) continue;
-      const { key, version, isPgdg = false } = server;
+      const { key, version, port, isPgdg = false } = server;
       const packages = [
         ...kind.packages({ installer, key, version, isPgdg }).names,
         ...packagesFor(await needsOfShipped(agent), installer),
+        ...(await packagesUsedOn(executor, master, name)),
       ];
-      found.push({ agent, settings, key, packages });
+      const hasClusters =
+        kind.hasClusters && installer === 'apt-get' && !('configuration' in settings);
+      const clusters = hasClusters && !key.endsWith('/main') ? [{ key, port }] : [];
+      found.push({ agent, settings, key, packages, clusters });
     }
   }
   return found;
@@ -138,7 +150,7 @@ async function stepsFor(
   );
   const found = await databasesOf(executor, model);
   const wanted = {
-    servers: found.flatMap(({ packages }) => packages),
+    servers: [...new Set(found.flatMap(({ packages }) => packages))],
     applications: scopes.flatMap(
       ({ service, scope }) => withoutDifferences(service, scope, config.runner.differs).packages,
     ),
@@ -149,7 +161,10 @@ async function stepsFor(
   const { servers, applications } = (await isAccepted(session, text, offer, options))
     ? offer
     : NO_OFFER;
-  const about = { master: master.name, databases: found.map(({ packages: _, ...one }) => one) };
+  const about = {
+    master: master.name,
+    databases: found.map(({ agent, settings, key }) => ({ agent, settings, key })),
+  };
   const install = (packages: PackageOffer['servers']) => {
     const names = packages.filter(({ role }) => role === 'named').map(({ name }) => name);
     const title = `installs ${names.join(', ')} on ${host.name}, to match ${master.name}`;
@@ -160,6 +175,15 @@ async function stepsFor(
     { ...about, packages: [] },
     `checks that ${host.name} has no database of its own`,
   );
+  const creations = found
+    .flatMap(({ clusters }) => clusters)
+    .map((cluster) =>
+      joiningStep(
+        host,
+        { ...about, packages: [], clusters: [cluster] },
+        `creates the empty cluster ${cluster.key} on ${host.name}, if it is missing`,
+      ),
+    );
   const held = offer.held.map(({ name, version }) =>
     remark(
       `warning: ${host.name} keeps its version of ${name}, because upgrading that package needs a ` +
@@ -172,6 +196,8 @@ async function stepsFor(
       ...(found.length === 0 ? [] : [check]),
       ...install(servers),
       ...install(applications),
+      // An application's package may need the cluster `main` to run while it is installed.
+      ...creations,
     ],
     files: scopes
       .filter(({ scope }) => scope.paths.length > 0 && !options.keepConfig)

@@ -4,8 +4,9 @@ import { misused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import { createCluster, stopCluster } from '../adding/debian-clusters.ts';
 import { installMasterPackages } from './master-packages.ts';
-import { findOwnData, moveAway, refusalOf } from './unwanted-data.ts';
+import { findEmptyRivals, findOwnData, moveAway, refusalOf } from './unwanted-data.ts';
 
 export const run: Run = async (session, [json = '']) => {
   const request = parseMessage(JoiningRequest, json, 'the request', misused);
@@ -15,8 +16,15 @@ export const run: Run = async (session, [json = '']) => {
   const ownData = () => findOwnData(runner.servicesDirectory, request.databases);
   const before = await ownData();
   if (before.length > 0) throw refusalOf(name, request.master, before);
-  if (request.packages.length === 0) return;
   const say = (text: string) => session.terminal.out(`${text}\n`);
+  for (const cluster of request.clusters ?? []) {
+    for (const { key } of await findEmptyRivals(runner.servicesDirectory, cluster)) {
+      await stopCluster(key);
+      say(`stopped the empty cluster ${key}, which was in the way`);
+    }
+    createCluster(cluster.key, cluster.port);
+  }
+  if (request.packages.length === 0) return;
   for (const warning of await installMasterPackages(request.packages)) say(warning);
   // The host had no data a moment ago, so the installation has just created these.
   for (const data of await ownData()) {

@@ -2,12 +2,12 @@
 // they are installed.
 import { realpathSync } from 'node:fs';
 import type { FoundServer } from '@koi/lib/services/host-inventory';
-import type { JoinedDatabase } from '@koi/lib/services/joining-request';
+import type { JoinedDatabase, NamedCluster } from '@koi/lib/services/joining-request';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { DATABASE_KINDS, type DatabaseKind } from '../adding/database-kinds.ts';
+import { stopCluster } from '../adding/debian-clusters.ts';
 import { describeData, hasUserData, moveAwayHint, movingCommand } from '../adding/first-server.ts';
 import { databaseInventory } from '../adding/server-inventory.ts';
-import { stopCluster } from '../adding/server-stop.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 
 /** Root moves data only out of the packages' usual directories, since the database's user has named the path (A1). */
@@ -37,6 +37,20 @@ export async function findOwnData(
     if (server !== undefined) found.push({ agent, kind, server });
   }
   return found;
+}
+
+/** Returns the empty PostgreSQL clusters that would take the port of `wanted`, as the package's `main` does. */
+export async function findEmptyRivals(
+  services: string,
+  wanted: NamedCluster,
+): Promise<readonly FoundServer[]> {
+  const question = { kind: 'inventory', agent: 'postgresql', settings: {}, passwords: [] } as const;
+  const kind = DATABASE_KINDS[question.agent];
+  const { servers = [] } = kind ? await databaseInventory(services, question, kind) : {};
+  return servers.filter(
+    ({ key, port, data, isMarked }) =>
+      key !== wanted.key && port === wanted.port && data === 'empty' && !isMarked,
+  );
 }
 
 /** Returns the error for a host that cannot join, because the master's data would overwrite its own. */

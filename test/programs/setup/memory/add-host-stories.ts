@@ -11,6 +11,8 @@ import { prepare } from '../../../../services/setup/src/commands/add-host.ts';
 import { prepare as removeHost } from '../../../../services/setup/src/commands/remove-host.ts';
 import { prepare as setTimes } from '../../../../services/setup/src/commands/set-times.ts';
 import { commandOn } from '../../../../services/setup/src/hosts/host-interpreter.ts';
+import { server } from '../adding/adding-world.ts';
+import { printed } from './executor-basics.ts';
 import { requireMembers, requireTimes } from './host-invariants.ts';
 import { KILL, quietSession } from './interruptions.ts';
 import { executorOn } from './memory-executor.ts';
@@ -248,6 +250,41 @@ test('add-host: a service with files needs rsync, and has no configuration to co
     steps.filter(({ title }) => /rsync|uploads/.test(title)).map(({ kind }) => kind),
     ['install-rsync'],
   );
+});
+
+test("add-host: a new host gets the master's PostgreSQL cluster and the packages of its extensions", async (t) => {
+  const executor = executorOn(clusterOf({ ...THREE, blank: 'd' }));
+  const shop = create(ServiceSchema, { name: 'shop', digests: `agent=${digestOf('postgresql')}` });
+  const cluster: typeof executor.cluster = async (host) => {
+    const view = structuredClone(await executor.cluster(host));
+    view?.runners[0]?.services.push(shop);
+    return view;
+  };
+  const request: typeof executor.request = async (asked) => {
+    const { kind = asked.command[0], servers = [] } = Object(asked.body);
+    const named = servers.map((name: string) => ({ name, version: '1', role: 'named' }));
+    const answers: Readonly<Record<string, unknown>> = {
+      catalog: { agents: [], services: [{ name: 'shop', group: '', text: '', written: {} }] },
+      inventory: {
+        installer: 'apt-get',
+        ports: [],
+        passwords: {},
+        remembered: [],
+        unfinished: [],
+        servers: [server({ key: '17/shop', port: 5433, isMarked: true })],
+      },
+      'pack-config': { source: { needs: [{ package: '' }, { package: 'postgresql-17-cron' }] } },
+      packages: { manager: 'dpkg', servers: named, applications: [] },
+    };
+    return kind in answers ? printed(answers[kind]) : await executor.request(asked);
+  };
+  const steps = await prepare({ ...executor, cluster, request }, quietSession(), ['d'], {
+    ...FRESH,
+    yes: true,
+  });
+  const [, installation, creation] = steps.filter(({ kind }) => kind === 'prepare-host');
+  t.regex(installation?.title ?? '', /^installs postgresql-17, .*postgresql-17-cron on d/);
+  t.like(creation, { body: { clusters: [{ key: '17/shop', port: 5433 }] } });
 });
 
 test('add-host: the units that a package has started are disabled', async (t) => {
