@@ -45,7 +45,7 @@ function requireDisabled(unit: string): void {
 }
 
 export const DECLARED: Release = {
-  runsOn: 'kept-standbys',
+  runsOn: 'standby-units',
   describe(departure) {
     const { standbys, keepsStandbys } = departure;
     const what = keepsStandbys

@@ -116,19 +116,23 @@ function withdrawStep(share: HostDepartures): Step {
 function releaseStep(share: HostDepartures): Step {
   const { host, departures } = share;
   const started = listOf({ host, departures: departures.filter((one) => runsOn(host, one)) });
+  const mayHaveUnits = (one: Departure) =>
+    !runsOn(host, one) && one.handover.keepsStandbys && releaseOf(one).runsOn === 'standby-units';
+  const partial = listOf({ host, departures: departures.filter(mayHaveUnits) });
   const title =
     started === ''
-      ? `leaves ${listOf(share)} stopped on ${host}`
-      : `starts ${started} on ${host} under systemd`;
+      ? `leaves ${listOf(share)} stopped on ${host}${partial && ', except for any units that run on standbys'}`
+      : `starts ${started} on ${host} under systemd${partial && `, and any standby units of ${partial}`}`;
   return { kind: 'release', ...share, title, leaves: `${listOf(share)} may be down on ${host}` };
 }
 
-/** Whether systemd starts anything for the service on this host. */
+/** Whether systemd starts the service on this host. */
 function runsOn(host: string, departure: Departure): boolean {
   const { primary, keepsStandbys } = departure.handover;
   return {
     nowhere: false,
     primary: host === primary,
+    'standby-units': host === primary,
     'kept-standbys': host === primary || keepsStandbys,
     everywhere: true,
   }[releaseOf(departure).runsOn];

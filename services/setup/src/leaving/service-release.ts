@@ -38,8 +38,11 @@ export function describeMovingAddress(service: string): string {
 
 /** The operations that hand one kind of service back to systemd on this host, and their description. */
 export interface Release {
-  /** Where systemd starts something for the service. `kept-standbys`: on the primary, and on standbys that are kept. */
-  readonly runsOn: 'nowhere' | 'primary' | 'kept-standbys' | 'everywhere';
+  /**
+   * Where systemd starts the service. `kept-standbys`: on the primary, and on standbys that are kept. `standby-units`:
+   * on the primary, while a standby that is kept runs only the units that the service has for standbys.
+   */
+  readonly runsOn: 'nowhere' | 'primary' | 'standby-units' | 'kept-standbys' | 'everywhere';
   /** Returns the sentences for the plan. Each follows the name of the service. */
   describe(departure: DepartureFacts): readonly string[];
   /** Returns a warning about a service of this kind that stays with koi. */

@@ -15,7 +15,7 @@ import {
 import { enableUnit, propertyOf, startUnit, UNITS, writeUnitFile } from './systemd-units.ts';
 
 export const SYSTEMD_UNIT: Release = {
-  runsOn: 'kept-standbys',
+  runsOn: 'standby-units',
   describe(departure) {
     const { standbys, keepsStandbys } = departure;
     const what = keepsStandbys ? 'only its base-unit, if any,' : 'nothing';
