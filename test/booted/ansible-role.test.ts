@@ -31,6 +31,7 @@ here('the Ansible role makes a cluster, and changes nothing the second time', as
   t.timeout(600_000);
   const play = new MarkedPage('guides/install.md').line('ansible');
   await desk.type(INVENTORY);
+  t.regex(await desk.type(`${play} --check`), /^a +: ok=\d+ +changed=1 /m);
   await desk.type(play);
   const master = await desk.untilReady();
   t.like(await desk.guests.membership(), { electors: 'abc', runners: 'ab' });
@@ -38,5 +39,7 @@ here('the Ansible role makes a cluster, and changes nothing the second time', as
   t.regex(await desk.host('c').type('cat /etc/koi/koi.yaml'), /^timing: .*preset.*patient/m);
   const again = await desk.type(play);
   for (const name of guestNames) t.regex(again, new RegExp(`^${name} +: ok=\\d+ +changed=0 `, 'm'));
+  await desk.guests.guest('b').type('rm /var/cache/koi.deb');
+  t.regex(await desk.type(`${play} --check`), /^b +: ok=\d+ +changed=1 /m);
   t.is(await desk.untilReady(), master);
 });

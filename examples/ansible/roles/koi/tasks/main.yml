@@ -3,21 +3,33 @@
     src: "{{ koi_package }}"
     dest: "/var/cache/{{ koi_package | basename }}"
     mode: "0644"
+  register: koi_copy
 
+# With --check, a new package has not been copied, so the package manager could not read it.
 - name: install the package on Debian
   ansible.builtin.apt:
     deb: "/var/cache/{{ koi_package | basename }}"
-  when: koi_package.endswith('.deb')
+  when: koi_package.endswith('.deb') and not (ansible_check_mode and koi_copy is changed)
 
 - name: install the package on other systems
   ansible.builtin.dnf:
     name: "/var/cache/{{ koi_package | basename }}"
     disable_gpg_check: true
-  when: koi_package.endswith('.rpm')
+  when: koi_package.endswith('.rpm') and not (ansible_check_mode and koi_copy is changed)
+
+- name: check whether the host has a configuration
+  ansible.builtin.stat:
+    path: /etc/koi/koi.yaml
+  register: koi_configuration
+
+- name: end a check of a new host, since the other tasks need koi
+  ansible.builtin.meta: end_host
+  when: ansible_check_mode and not koi_configuration.stat.exists
 
 - name: check whether the host is a virtual machine
   ansible.builtin.command: systemd-detect-virt --vm --quiet
   register: koi_vm
+  check_mode: false
   changed_when: false
   failed_when: false
 
