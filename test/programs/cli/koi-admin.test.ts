@@ -35,6 +35,8 @@ runners
    cannot become master: it has not reported
 `;
 
+const BUILD = 'koi 0.4.0 (0123456789ab)';
+
 const WIDE = `cluster shop, revision 41, as a sees it
 leader: b (term 3)
 master: a (epoch 2)
@@ -42,11 +44,11 @@ automatic failover: BLOCKED: no standby would take over if the master failed
   cause: no other runner is electable
 electors
 ├─ b  leader     127.0.0.1:42012  priority 3  charter     koi 0.3.0
-├─ a  follower   127.0.0.1:42011  priority 2  no charter  koi 0.4.0 (0123456789ab)
+├─ a  follower   127.0.0.1:42011  priority 2  no charter  ${BUILD}
 └─ c  not heard  127.0.0.1:42013  priority 1
    its list has 2 electors
 runners
-├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago           epoch 2  released 1  koi 0.4.0 (0123456789ab)
+├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago           epoch 2  released 1  ${BUILD}
 │  ├─ 01  database  promoted   promotable  status is running (process 4711)  needs a restart to apply max_connections
 │  └─     web       promoting  promotable
 ├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago                                 koi 0.3.0
