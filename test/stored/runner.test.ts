@@ -232,6 +232,7 @@ testFormat('track-record', {
       startTime: 1799424180680,
       serving: false,
       servedTime: 1799424198026,
+      promotionTimes: undefined,
       failures: [],
     });
     const problem = 'its check failed: HTTP 500';
@@ -239,6 +240,7 @@ testFormat('track-record', {
       startTime: 1799423684368,
       serving: false,
       servedTime: undefined,
+      promotionTimes: undefined,
       failures: [{ service: 'site', problem, isOutage: true, installation: '5d41402abc4b' }],
     });
   },

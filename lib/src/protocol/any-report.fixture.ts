@@ -127,6 +127,8 @@ const service = fc.record({
   checks: fc.option(fc.array(check, { minLength: 1, maxLength: 3 }), { nil: undefined }),
 });
 
+const PROMOTION_TIMES = [{ service: 'web', longest: 1_500 }];
+
 const scriptTimes = fc.array(
   fc.record({ service: serviceName, action, counts: fc.array(fc.nat()), total: duration }),
   { minLength: 1, maxLength: 3 },
@@ -199,8 +201,8 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   slowTakedown: fc.constantFrom(undefined, { service: 'web', demotion: 1_500, neededGrace: 3_000 }),
   trackRecord: fc.constantFrom(
     undefined,
-    { startTime: 1_000, serving: true, servedTime: undefined },
-    { startTime: 1_000, serving: false, servedTime: 2_000 },
+    { startTime: 1_000, serving: true, servedTime: undefined, promotionTimes: undefined },
+    { startTime: 1_000, serving: false, servedTime: 2_000, promotionTimes: PROMOTION_TIMES },
   ),
   followed: fc.constantFrom(undefined, 7),
   boot: fc.constantFrom(undefined, { machine: '4f2a', id: '9c01' }),
@@ -229,6 +231,7 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
   dataRound: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   resumableFrom: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   restartOrders: fc.constantFrom([{ service: 'web', number: 2_000_001 }], undefined),
+  promotionTimes: fc.constantFrom(PROMOTION_TIMES, undefined),
   confirms: fc.constantFrom(true, undefined),
   onTrial: fc.constantFrom(true, undefined),
   bulletin: fc.option(

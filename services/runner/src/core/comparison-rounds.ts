@@ -134,6 +134,7 @@ export class ComparisonRounds {
       master: [...own.map((one) => asWarning(inheritedFor(one, predecessor) ?? one)), ...doubts],
       standby: [...standby, ...doubts],
       surveyedAt,
+      ...(predecessor && { differsFromPredecessor: true }),
     };
   }
 

@@ -5,6 +5,7 @@ import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { Assignment } from '@koi/lib/protocol/report';
 import type { Input } from './facts/input.ts';
 import type { RunnerParts } from './runner-parts.ts';
+import { notePromotion } from './service/promotion-times.ts';
 import { endBesideDeadman, hasDeclined } from './service/script-outcome.ts';
 
 export class InputRouter {
@@ -88,8 +89,9 @@ export class InputRouter {
     },
     'check-ended': (input, now) => {
       const promotion = this.#parts.checks.onEnded(input.run, input, now);
-      if (promotion)
-        this.#parts.reporting.scriptClock.note(promotion.service, 'promote', promotion.took);
+      if (promotion === undefined) return;
+      this.#parts.reporting.scriptClock.note(promotion.service.name, 'promote', promotion.took);
+      notePromotion(promotion.service, promotion.took);
     },
     compared: ({ service, checks }) => this.#parts.supervision.onCompared(service, checks),
     surveyed: ({ begunAt, digest }) => this.#parts.checks.onSurveyed(begunAt, digest),
@@ -131,6 +133,8 @@ export class InputRouter {
     // K2: such a promotion is measured when its check passes.
     if (end.kind === 'exited' && !(running.action === 'promote' && service.awaitsCheck)) {
       reporting.scriptClock.note(name, running.action, now - running.since);
+      if (running.action === 'promote' && service.isServing)
+        notePromotion(service, now - running.since);
     }
     if (failure === undefined && hasDeclined(running.action, end, reported)) {
       this.#parts.decline(service, `${reported.declined}`, now);
@@ -154,6 +158,7 @@ export class InputRouter {
     this.#parts.switchover = assignment.switchover;
     this.#parts.confirms = assignment.confirms === true;
     this.#parts.isOnTrial = assignment.onTrial === true;
+    this.#parts.checks.plannedTimes = assignment.promotionTimes ?? [];
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
     if (supervision.renamedDatabases.hear(subscriber.bulletin, ownLease.unreleased))

@@ -260,6 +260,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       deadmanLink.keep(effect.record);
       options.hostServices.note(group, effect.record);
       resources.noteRecord(effect.record);
+      track.noteRecord(effect.record);
     },
     lease: (update) => deadmanLink.lease(update),
     'claim-demotion': ({ epoch, force }) => deadmanLink.claim(epoch, force),
@@ -273,7 +274,11 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const changeable = changeableOf(config, group);
   const hasFence = (fence ?? config.runner.watchdog) !== undefined;
   const own = { name, session, heartbeat, demoteGrace, processors, hasFence, ...changeable };
-  const core = new Runner({ ...own, boot: identifyBoot(boot) }, clock.now(), record);
+  const core = new Runner(
+    { ...own, boot: identifyBoot(boot), pastTimes: track.times },
+    clock.now(),
+    record,
+  );
   const loop = createLoop<Input, Effect>({ core, clock, world, onFault, onLag: options.onLag });
   options.hostServices.join(group, feed, record);
   await deadmanLink.deadman.open();

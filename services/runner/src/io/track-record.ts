@@ -1,4 +1,4 @@
-// K7: remembers across boots when this host last served as master, and which of its applications have failed then. The
+// K7: remembers across boots when this host last served as master, and what it has learned about its services. The
 // file is on the host, and not in the charter, so that a new machine with the same name starts without a past.
 import { readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
@@ -13,9 +13,12 @@ import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { type Report, servesWithoutFault, type TrackRecord } from '@koi/lib/protocol/report';
 import * as v from 'valibot';
 import type { PastFailure } from '../core/facts/input.ts';
+import type { MeasuredTimes, RunnerRecord } from '../core/facts/record.ts';
 
 /** How often a serving master stores the time. After a power cut, `servedTime` is at most this much too early. */
 const STORED_EVERY: Duration = 60_000;
+
+const TIME_OF_SERVICE: ReadonlySet<string> = new Set<keyof Stored>(['servedTime']);
 
 const Stored = v.object({
   cluster: v.string(),
@@ -29,6 +32,19 @@ const Stored = v.object({
       isOutage: v.optional(v.boolean()),
       installation: v.optional(v.string()),
     }),
+  ),
+  // The remaining keys are missing in the files of 0.3.0.
+  times: v.optional(
+    v.array(
+      v.object({
+        service: v.string(),
+        promotionTimes: v.pipe(v.array(v.number()), v.readonly()),
+        takedownTimes: v.optional(
+          v.object({ demote: v.exactOptional(v.number()), stop: v.exactOptional(v.number()) }),
+        ),
+      }),
+    ),
+    [],
   ),
 });
 
@@ -50,11 +66,33 @@ export class TrackRecordKeeper {
     const { cluster, name: host } = config;
     const found = this.#read();
     this.#written = found?.cluster === cluster && found.host === host ? found : undefined;
-    this.#present = this.#written ?? { cluster, host, startTime: Date.now(), failures: [] };
+    this.#present = this.#written ?? {
+      cluster,
+      host,
+      startTime: Date.now(),
+      failures: [],
+      times: [],
+    };
   }
 
   get failures(): readonly PastFailure[] {
     return this.#present.failures;
+  }
+
+  get times(): readonly MeasuredTimes[] {
+    return this.#present.times;
+  }
+
+  /** Notes the measured times in the runner's record. They are stored with the next report. */
+  noteRecord({ services }: Pick<RunnerRecord, 'services'>): void {
+    // Before the services directory is read, the record has no services.
+    if (services.length === 0) return;
+    const times = services.flatMap(({ definition, promotionTimes = [], takedownTimes }) =>
+      promotionTimes.length === 0 && takedownTimes === undefined
+        ? []
+        : { service: definition.name, promotionTimes, ...(takedownTimes && { takedownTimes }) },
+    );
+    this.#present = { ...this.#present, times };
   }
 
   /** Notes a report of this runner, and returns the record to send with it. It never waits for the disk. */
@@ -65,12 +103,21 @@ export class TrackRecordKeeper {
       failures: [...failures],
       ...(serving && { servedTime: now }),
     };
-    const { startTime, servedTime } = this.#present;
+    const { startTime, servedTime, times } = this.#present;
     const age = Math.abs((servedTime ?? 0) - (this.#written?.servedTime ?? 0));
     const isStored =
-      deepEqual(failures, this.#written?.failures) && (serving ? age < STORED_EVERY : age === 0);
+      deepEqual(this.#present, this.#written, TIME_OF_SERVICE) &&
+      (serving ? age < STORED_EVERY : age === 0);
     if (!isStored && report.services.length > 0) this.#writing ??= this.#write();
-    return { startTime, serving, servedTime: serving ? undefined : servedTime };
+    const promotionTimes = times
+      .filter((one) => one.promotionTimes.length > 0)
+      .map((one) => ({ service: one.service, longest: Math.max(...one.promotionTimes) }));
+    return {
+      startTime,
+      serving,
+      servedTime: serving ? undefined : servedTime,
+      promotionTimes: promotionTimes.length > 0 ? promotionTimes : undefined,
+    };
   }
 
   /** Resolves when the last note is on the disk. */

@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/runner.proto.
  */
 export const file_koi_cluster_v1_runner: GenFile = /*@__PURE__*/
-  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxItYGCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIkCgVidWlsZBgWIAEoCzIVLmtvaS5jbHVzdGVyLnYxLkJ1aWxkEjMKDXNsb3dfdGFrZWRvd24YFyABKAsyHC5rb2kuY2x1c3Rlci52MS5TbG93VGFrZWRvd24SMQoMdHJhY2tfcmVjb3JkGBggASgLMhsua29pLmNsdXN0ZXIudjEuVHJhY2tSZWNvcmRCDQoLX2ZlbmNlX2hvb2sifwoLVHJhY2tSZWNvcmQSLgoKc3RhcnRfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHc2VydmluZxgCIAEoCBIvCgtzZXJ2ZWRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAifQoMU2xvd1Rha2Vkb3duEg8KB3NlcnZpY2UYASABKAkSKwoIZGVtb3Rpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMbmVlZGVkX2dyYWNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIigKBUJ1aWxkEg8KB3ZlcnNpb24YASABKAkSDgoGY29tbWl0GAIgASgJIpwBCghXYXRjaGRvZxIOCgZkZXZpY2UYASABKAkSLAoFc3RhdGUYAiABKA4yHS5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ1N0YXRlEg8KB3Byb2JsZW0YAyABKAkSKwoIc2hvcnRlc3QYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMbGFzdGluZ19uYW1lGAUgASgJIiMKBEJvb3QSDwoHbWFjaGluZRgBIAEoCRIKCgJpZBgCIAEoCSrHAQoLUnVubmVyU3RhdGUSHAoYUlVOTkVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTUlVOTkVSX1NUQVRFX0ZBSUxFRBABEh0KGVJVTk5FUl9TVEFURV9ESVNDT05ORUNURUQQAhIYChRSVU5ORVJfU1RBVEVfU1RPUFBFRBADEhUKEVJVTk5FUl9TVEFURV9MSVZFEAQSGAoUUlVOTkVSX1NUQVRFX1NUQU5EQlkQBRIXChNSVU5ORVJfU1RBVEVfTUFTVEVSEAYqWgoKUnVubmVyTW9kZRIbChdSVU5ORVJfTU9ERV9VTlNQRUNJRklFRBAAEhYKElJVTk5FUl9NT0RFX0FDVElWRRABEhcKE1JVTk5FUl9NT0RFX1BBU1NJVkUQAip9Cg1XYXRjaGRvZ1N0YXRlEh4KGldBVENIRE9HX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUV0FUQ0hET0dfU1RBVEVfQVJNRUQQARIXChNXQVRDSERPR19TVEFURV9JRExFEAISGQoVV0FUQ0hET0dfU1RBVEVfRkFJTEVEEANiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
+  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxItYGCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIkCgVidWlsZBgWIAEoCzIVLmtvaS5jbHVzdGVyLnYxLkJ1aWxkEjMKDXNsb3dfdGFrZWRvd24YFyABKAsyHC5rb2kuY2x1c3Rlci52MS5TbG93VGFrZWRvd24SMQoMdHJhY2tfcmVjb3JkGBggASgLMhsua29pLmNsdXN0ZXIudjEuVHJhY2tSZWNvcmRCDQoLX2ZlbmNlX2hvb2sitwEKC1RyYWNrUmVjb3JkEi4KCnN0YXJ0X3RpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg8KB3NlcnZpbmcYAiABKAgSLwoLc2VydmVkX3RpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjYKD3Byb21vdGlvbl90aW1lcxgEIAMoCzIdLmtvaS5jbHVzdGVyLnYxLlByb21vdGlvblRpbWUiTAoNUHJvbW90aW9uVGltZRIPCgdzZXJ2aWNlGAEgASgJEioKB2xvbmdlc3QYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ifQoMU2xvd1Rha2Vkb3duEg8KB3NlcnZpY2UYASABKAkSKwoIZGVtb3Rpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMbmVlZGVkX2dyYWNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIigKBUJ1aWxkEg8KB3ZlcnNpb24YASABKAkSDgoGY29tbWl0GAIgASgJIpwBCghXYXRjaGRvZxIOCgZkZXZpY2UYASABKAkSLAoFc3RhdGUYAiABKA4yHS5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ1N0YXRlEg8KB3Byb2JsZW0YAyABKAkSKwoIc2hvcnRlc3QYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMbGFzdGluZ19uYW1lGAUgASgJIiMKBEJvb3QSDwoHbWFjaGluZRgBIAEoCRIKCgJpZBgCIAEoCSrHAQoLUnVubmVyU3RhdGUSHAoYUlVOTkVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTUlVOTkVSX1NUQVRFX0ZBSUxFRBABEh0KGVJVTk5FUl9TVEFURV9ESVNDT05ORUNURUQQAhIYChRSVU5ORVJfU1RBVEVfU1RPUFBFRBADEhUKEVJVTk5FUl9TVEFURV9MSVZFEAQSGAoUUlVOTkVSX1NUQVRFX1NUQU5EQlkQBRIXChNSVU5ORVJfU1RBVEVfTUFTVEVSEAYqWgoKUnVubmVyTW9kZRIbChdSVU5ORVJfTU9ERV9VTlNQRUNJRklFRBAAEhYKElJVTk5FUl9NT0RFX0FDVElWRRABEhcKE1JVTk5FUl9NT0RFX1BBU1NJVkUQAip9Cg1XYXRjaGRvZ1N0YXRlEh4KGldBVENIRE9HX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUV0FUQ0hET0dfU1RBVEVfQVJNRUQQARIXChNXQVRDSERPR19TVEFURV9JRExFEAISGQoVV0FUQ0hET0dfU1RBVEVfRkFJTEVEEANiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
 
 /**
  * A runner as the leader sees it.
@@ -230,6 +230,13 @@ export type TrackRecord = Message<"koi.cluster.v1.TrackRecord"> & {
    * @generated from field: google.protobuf.Timestamp served_time = 3;
    */
   servedTime?: Timestamp | undefined;
+
+  /**
+   * How long its applications take to be promoted. An application that was never promoted on this host is left out.
+   *
+   * @generated from field: repeated koi.cluster.v1.PromotionTime promotion_times = 4;
+   */
+  promotionTimes: PromotionTime[];
 };
 
 /**
@@ -238,6 +245,34 @@ export type TrackRecord = Message<"koi.cluster.v1.TrackRecord"> & {
  */
 export const TrackRecordSchema: GenMessage<TrackRecord> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_runner, 1);
+
+/**
+ * The longest of an application's last promotions, each until its check `status.master` passed (rule K7).
+ *
+ * @generated from message koi.cluster.v1.PromotionTime
+ */
+export type PromotionTime = Message<"koi.cluster.v1.PromotionTime"> & {
+  /**
+   * The service's name.
+   *
+   * @generated from field: string service = 1;
+   */
+  service: string;
+
+  /**
+   * How long that promotion took.
+   *
+   * @generated from field: google.protobuf.Duration longest = 2;
+   */
+  longest?: Duration | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.PromotionTime.
+ * Use `create(PromotionTimeSchema)` to create a new message.
+ */
+export const PromotionTimeSchema: GenMessage<PromotionTime> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_runner, 2);
 
 /**
  * A service that would still be promoted at the end of demoteGrace after a lost lease, by the last times of its scripts. A
@@ -273,7 +308,7 @@ export type SlowTakedown = Message<"koi.cluster.v1.SlowTakedown"> & {
  * Use `create(SlowTakedownSchema)` to create a new message.
  */
 export const SlowTakedownSchema: GenMessage<SlowTakedown> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 2);
+  messageDesc(file_koi_cluster_v1_runner, 3);
 
 /**
  * What a daemon is built from.
@@ -301,7 +336,7 @@ export type Build = Message<"koi.cluster.v1.Build"> & {
  * Use `create(BuildSchema)` to create a new message.
  */
 export const BuildSchema: GenMessage<Build> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 3);
+  messageDesc(file_koi_cluster_v1_runner, 4);
 
 /**
  * The timer that resets a host whose services are still promoted after a lost lease.
@@ -351,7 +386,7 @@ export type Watchdog = Message<"koi.cluster.v1.Watchdog"> & {
  * Use `create(WatchdogSchema)` to create a new message.
  */
 export const WatchdogSchema: GenMessage<Watchdog> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 4);
+  messageDesc(file_koi_cluster_v1_runner, 5);
 
 /**
  * One boot of one machine (rule M8).
@@ -379,7 +414,7 @@ export type Boot = Message<"koi.cluster.v1.Boot"> & {
  * Use `create(BootSchema)` to create a new message.
  */
 export const BootSchema: GenMessage<Boot> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 5);
+  messageDesc(file_koi_cluster_v1_runner, 6);
 
 /**
  * The state of a runner, from lowest to highest.

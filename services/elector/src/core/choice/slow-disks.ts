@@ -8,6 +8,9 @@ type DiskInput = Pick<RuleInput, 'options' | 'peers' | 'now'>;
 /** A new leader needs its grants (P2) and its first commit (C2) before it can commit the new epoch (M3). */
 const SUCCESSION_WRITES = 2;
 
+/** About how often a database syncs its disk during a promotion. */
+const PROMOTION_SYNCS = 20;
+
 /** Returns this elector and the heard ones, each with the duration of its last write if that was slow, or else 0. */
 export function writeTimes({ options, peers, now }: DiskInput) {
   return options.electors.flatMap(({ name }) => {
@@ -25,4 +28,10 @@ export function diskDelay(input: RuleInput, leaderDies: boolean): Duration {
   // A new leader commits the end of the old epoch while the databases still seal (D3).
   const before = leaderDies ? SUCCESSION_WRITES + Math.min(inSync.length, 1) : 0;
   return (before + 1) * (times[majority(input.options) - 1] ?? 0);
+}
+
+/** Estimates what a runner's own slow disk adds to the promotion of its databases. Its elector probably shares it. */
+export function databaseDelay(runner: string, input: RuleInput): Duration {
+  const { took = 0 } = writeTimes(input).find(({ name }) => name === runner) ?? {};
+  return input.charter.inSync.length === 0 ? 0 : PROMOTION_SYNCS * took;
 }

@@ -9,7 +9,7 @@ import { downWithin } from '../facts/lease-lengths.ts';
 import type { ElectorOptions, Times } from '../facts/options.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
-import { diskDelay } from './slow-disks.ts';
+import { databaseDelay, diskDelay } from './slow-disks.ts';
 
 /** By default services may need this much more than koi's own times. */
 const SERVICES_ALLOWANCE: Duration = 10_000;
@@ -24,7 +24,8 @@ interface ServiceTakeover extends Takeover {
 
 /** Estimates the time from the death of the master's host until all services of this runner are promoted. */
 export function takeoverTime(runner: string, input: TakeoverInput): Duration {
-  return timeOf(partsOf(runner, input), input) + diskDelay(input, leaderDiesToo(input));
+  const disks = diskDelay(input, leaderDiesToo(input)) + databaseDelay(runner, input);
+  return timeOf(partsOf(runner, input), input) + disks;
 }
 
 /**
@@ -102,13 +103,17 @@ function partsOf(runner: string, { roster, charter, now }: RuleInput): readonly 
   });
 }
 
-/** The average time of a service's promote script on a host. Undefined if it has not run there. */
+/**
+ * The average time of a service's promote script on a host, or else the time in its track record. Undefined if it has
+ * not run there.
+ */
 function usualPromotion(service: string, host: RosterEntry | undefined): Duration | undefined {
   const times = host?.scriptTimes?.find(
     (one) => one.service === service && one.action === 'promote',
   );
   const runs = times?.counts.reduce((sum, count) => sum + count, 0) ?? 0;
-  return times === undefined || runs === 0 ? undefined : times.total / runs;
+  if (times !== undefined && runs > 0) return times.total / runs;
+  return host?.report?.trackRecord?.promotionTimes?.find((one) => one.service === service)?.longest;
 }
 
 /** Names the service that adds most to the leader's wait. */

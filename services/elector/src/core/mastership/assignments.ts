@@ -18,6 +18,7 @@ import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { Announcement } from './announcement.ts';
 import type { BulletinPublisher } from './bulletin-publisher.ts';
 import { LeaderSwitchover } from './leader-switchover.ts';
+import { promotionTimesFor } from './promotion-times.ts';
 import { RestartOrders } from './restart-orders.ts';
 
 /** A master in one of these states must step down. */
@@ -175,6 +176,7 @@ export class Assignments {
     const proxies = this.#announcement.ordersFor(entry.name, charter);
     const { orders: switchover } = this.switchover;
     const restartOrders = this.restartOrders.ordersFor(entry);
+    const promotionTimes = holds && promotionTimesFor(entry, input);
     return {
       target,
       // M7: a master that must step down releases its epoch. All others release the one before.
@@ -189,6 +191,7 @@ export class Assignments {
       seal: this.#seal.number,
       ...(proxies && { proxies }),
       ...(restartOrders && { restartOrders }),
+      ...(promotionTimes && { promotionTimes }),
       ...(holds && switchover && { switchover }),
       resumableFrom: resumableFrom(entry, input),
       confirms: confirmsCommits(entry, input) || undefined,

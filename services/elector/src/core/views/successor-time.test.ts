@@ -46,6 +46,20 @@ const TIMED: readonly (readonly [string, Partial<Report>, number])[] = [
     WAIT + 350,
   ],
   ['a service that tells nothing takes as long as before', measured(500), WAIT + 500],
+  [
+    'after a restart of its runner, the track record has that time',
+    {
+      ...measured(0),
+      scriptTimes: [],
+      trackRecord: {
+        startTime: 0,
+        serving: false,
+        servedTime: undefined,
+        promotionTimes: [{ service: 's1', longest: 700 }],
+      },
+    },
+    WAIT + 700,
+  ],
   ['that alone never exceeds the default limit', measured(25_000), WAIT + 25_000],
 ];
 

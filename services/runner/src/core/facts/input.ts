@@ -101,6 +101,8 @@ export interface ComparisonChecks {
   readonly master: readonly Check[];
   readonly standby: readonly Check[];
   readonly surveyedAt: Instant;
+  /** Set if this host differed from the previous master when it took over, and has not changed since. */
+  readonly differsFromPredecessor?: true;
 }
 
 /** K2, F4: a `status.master` or a service that has failed while this host was master, and has not passed since. */

@@ -1,6 +1,7 @@
 // Defines the options of koi-runner's core, and chooses the time limit of each script.
 import type { Duration } from '@koi/lib/base/time';
 import type { Boot, RunnerMode } from '@koi/lib/protocol/report';
+import type { MeasuredTimes } from './record.ts';
 import type { Action, CommonAction, ExtraAction, ServiceDefinition } from './service-definition.ts';
 
 export interface RunnerOptions {
@@ -21,6 +22,8 @@ export interface RunnerOptions {
   readonly hasFence?: boolean | undefined;
   /** The number of this host's processors. More of them let more scripts start at once. Absent: 2. */
   readonly processors?: number | undefined;
+  /** K7: the times that earlier processes have measured on this host, also before its boot. */
+  readonly pastTimes?: readonly MeasuredTimes[] | undefined;
   readonly statusInterval: Duration;
   readonly timeouts: Readonly<Record<CommonAction, Duration>>;
   /** The scripts whose time limit is set in the configuration. Absent: none. */

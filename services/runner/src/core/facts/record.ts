@@ -93,6 +93,7 @@ export interface CheckRecord {
   readonly role?: CheckedRole | undefined;
   readonly problem?: string | undefined;
   readonly pastFailure: string;
+  readonly hasOverrun?: boolean;
   readonly installation?: string | undefined;
 }
 
@@ -110,6 +111,13 @@ export interface Leftover {
 export interface TakedownTimes {
   readonly demote?: Duration;
   readonly stop?: Duration;
+}
+
+/** K7: the times of a service that its host remembers across boots. */
+export interface MeasuredTimes {
+  readonly service: string;
+  readonly promotionTimes: readonly Duration[];
+  readonly takedownTimes?: TakedownTimes | undefined;
 }
 
 /** The stored fields of a `Service`, where they are described. */
@@ -140,8 +148,9 @@ export interface ServiceRecord {
   readonly knownMaster?: string | undefined;
   /** Absent: it is not on probation. */
   readonly probation?: ProbationRecord | undefined;
-  /** Absent: nothing was measured. */
+  /** These two are absent if nothing was measured. */
   readonly takedownTimes?: TakedownTimes | undefined;
+  readonly promotionTimes?: readonly Duration[];
   /** Absent: it has reported no data. */
   readonly hasData?: boolean | undefined;
   /** Absent: it has neither `status.master` nor `status.standby`. */

@@ -58,6 +58,80 @@ test('K2: a start that never passes fails after promote.timeout', (t) => {
   t.regex(appOf(trial)?.checks?.[0]?.text ?? '', /refused .*promote.timeout/);
 });
 
+const USUAL = { promotionTimes: [{ service: 'app', longest: 2_000 }] };
+
+/** Returns after how many seconds a failing check has caused the next stop, or 0 if three minutes have not. */
+function secondsUntilStop(trial: Trial): number {
+  const stops = () => begun(trial.effects).filter((one) => one === 'app stop').length;
+  const before = stops();
+  for (let seconds = 1; seconds <= 180; seconds += 1) {
+    answer(trial, 'refused', 1);
+    if (stops() > before) return seconds;
+  }
+  return 0;
+}
+
+function switchedTo(app: ServiceDefinition, times = USUAL): Trial {
+  const trial = Trial.standby(DATABASE, app);
+  trial.promote(1, LEASE, times);
+  return trial;
+}
+
+const inTens = (seconds: number) => 10 * Math.floor(seconds / 10);
+
+test('K2: a planned switchover waits for five times the usual time, within limits', (t) => {
+  const waitAfter = (longest: number) =>
+    inTens(secondsUntilStop(switchedTo(APP, { promotionTimes: [{ service: 'app', longest }] })));
+  t.deepEqual([2_000, 10_000, 60_000].map(waitAfter), [20, 50, 120]);
+});
+
+test('K2: the full time applies to a set timeout, an optional service, and another version', (t) => {
+  t.is(inTens(secondsUntilStop(switchedTo({ ...APP, timeouts: { promote: 60_000 } }))), 60);
+  t.is(inTens(secondsUntilStop(switchedTo({ ...APP, onFailure: { failover: false } }))), 120);
+  const upgraded = switchedTo(APP);
+  const checks = { master: [], standby: [], surveyedAt: 0, differsFromPredecessor: true } as const;
+  upgraded.feed({ kind: 'compared', service: 'app', checks });
+  t.is(inTens(secondsUntilStop(upgraded)), 120);
+});
+
+test('K2: after a switchover that was too slow, the next one has the full time', (t) => {
+  const trial = switchedTo({ ...APP, onFailure: undefined });
+  answer(trial, 'refused', 30);
+  trial.assign({ target: 'standby', release: 1, master: 'b' });
+  trial.finish();
+  trial.promote(2, LEASE, USUAL);
+  answer(trial, 'refused', 100);
+  t.is(trial.stateOf('app'), 'promoting');
+});
+
+test('K2, K7: after a boot the first start has the full time, and restarts after failures do not', (t) => {
+  const trial = new Trial({ pastTimes: [{ service: 'app', promotionTimes: [2_000] }] });
+  trial.folder(DATABASE, { ...APP, onFailure: { restarts: 2 } });
+  trial.assign();
+  trial.finish();
+  trial.promote(1, LEASE);
+  t.deepEqual(
+    [1, 2, 3].map(() => inTens(secondsUntilStop(trial))),
+    [120, 20, 0],
+  );
+  answer(trial, '', 2);
+  t.is(
+    trial.stateOf('app'),
+    'promoted',
+    'the last attempt is not stopped without a healthy standby',
+  );
+});
+
+test('K2: a restart on request has the full time, since it may follow an upgrade', (t) => {
+  const trial = serving({ ...APP, onFailure: { restarts: 2 } });
+  trial.promote(1, LEASE, { ...USUAL, restartOrders: [{ service: 'app', number: 1 }] });
+  answer(trial, 'refused', 3);
+  t.deepEqual(
+    [1, 2].map(() => inTens(secondsUntilStop(trial) + 3)),
+    [120, 20],
+  );
+});
+
 test('K2: fall applies, and the restart is reported until the check passes', (t) => {
   const trial = serving({ ...APP, status: { ...APP.status, fall: 3 } });
   answer(trial, '500', 2);

@@ -5,13 +5,15 @@
 import type { CheckedRole } from '@koi/lib/base/service-action';
 import { type Duration, earliest, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Member } from '@koi/lib/protocol/bulletin';
+import type { PromotionTime } from '@koi/lib/protocol/report';
 import { CHECKS_MAX } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { CheckResult, PastFailure } from '../facts/input.ts';
-import { checkTimesOf, type RunnerOptions } from '../facts/options.ts';
+import { checkTimesOf, isTimeoutSet, type RunnerOptions } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
 import { withLastLine } from './script-outcome.ts';
+import { shortWaitOf } from './promotion-times.ts';
 import type { Service } from './service.ts';
 import type { Supervision } from './supervision.ts';
 import { isApplication } from './user-services.ts';
@@ -29,6 +31,8 @@ type Supervised = Pick<Supervision, 'services' | 'containment'>;
 export class ApplicationChecks {
   /** When the next check is due. */
   deadline: Instant = NEVER;
+  /** From the last assignment. Empty unless this host is taking over in a planned switchover. */
+  plannedTimes: readonly PromotionTime[] = [];
   readonly #supervision: Supervised;
   readonly #options: RunnerOptions;
   readonly #emit: (effect: Effect) => void;
@@ -132,11 +136,12 @@ export class ApplicationChecks {
   }
 
   #onPassed(service: Service, since: Instant, now: Instant) {
-    const { check, name, restarts } = service;
+    const { check, restarts } = service;
     const { stage, promotingSince, startingSince = LONG_AGO } = check;
     this.#show(service, '', now);
     check.stage = 'in-force';
     check.failures = 0;
+    check.hasOverrun = false;
     check.failingSince = NEVER;
     check.forgetFailure();
     // An answer from before a restart does not end the time for it.
@@ -145,11 +150,11 @@ export class ApplicationChecks {
     service.probation?.startAnew(now);
     // The wait for a repair says nothing about the next takeover.
     if (promotingSince === undefined || restarts.failure !== '') return undefined;
-    return { service: name, took: now - promotingSince };
+    return { service, took: now - promotingSince };
   }
 
   #onFailed(service: Service, problem: string, decides: boolean, now: Instant): void {
-    const { check, definition } = service;
+    const { check } = service;
     const { fall = 1 } = service.statusRule;
     const hasPassed = check.problem === '';
     check.failures += 1;
@@ -165,10 +170,17 @@ export class ApplicationChecks {
     const pause = check.stage === 'starting' ? RETRY_MIN + check.failures * RETRY_STEP : RETRY_MAX;
     check.dueAt = now + Math.min(pause, RETRY_MAX);
     check.hasFailed = decides;
-    const isEarly = waited < checkTimesOf(definition, this.#options).start;
+    const isEarly = waited < this.#startTimeOf(service);
     if (isEarly || check.stage === 'new' || check.suspectedAt !== NEVER) return;
     check.suspectedAt = now;
     for (const one of [service, ...this.#foundationsOf(service)]) one.status.due = true;
+  }
+
+  /** Returns how long a service may take to start, until its check passes. */
+  #startTimeOf(service: Service): Duration {
+    const { start } = checkTimesOf(service.definition, this.#options);
+    if (isTimeoutSet('promote', service.definition, this.#options)) return start;
+    return Math.min(start, shortWaitOf(service, this.plannedTimes) ?? start);
   }
 
   /**
@@ -286,6 +298,7 @@ export class ApplicationChecks {
       check.hasFailed = false;
       if (this.#foundationsOf(service).some(isAway)) continue;
       const advice = adviceOn(check);
+      check.hasOverrun ||= check.stage === 'starting';
       check.stage = 'in-force';
       const failsHost = !containment.wouldContain(service, now);
       if (failsHost && !members.some((member) => this.#wouldDoBetter(member))) continue;

@@ -39,6 +39,8 @@ export class CheckState {
   goodStatusAt: Instant = LONG_AGO;
   /** When the promotion began that waits for the check. Undefined: its time is not measured. */
   promotingSince: Instant | undefined;
+  /** Whether a start has taken too long since the last pass. The next switchover then allows it the full time. */
+  hasOverrun = false;
 
   /** `found`: the record of the previous process (M6). */
   constructor(found?: CheckRecord) {
@@ -46,8 +48,9 @@ export class CheckState {
   }
 
   get record(): CheckRecord {
-    const { stage, role, problem, pastFailure, installation } = this;
-    return { stage, role, problem, pastFailure, ...(installation && { installation }) };
+    const { stage, role, problem, pastFailure, installation, hasOverrun } = this;
+    const record = { stage, role, problem, pastFailure };
+    return { ...record, ...(installation && { installation }), ...(hasOverrun && { hasOverrun }) };
   }
 
   /** K2, M19: remembers a problem for the time when this host is a standby again. */

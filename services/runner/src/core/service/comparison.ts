@@ -27,6 +27,11 @@ export class Comparison {
     );
   }
 
+  /** Whether this host's packages or paths differed from those of the master from which it took over. */
+  get differsFromPredecessor(): boolean {
+    return this.#checks?.differsFromPredecessor === true;
+  }
+
   notPassed(isStandby: boolean): readonly Check[] {
     return this.#all(isStandby).filter(({ result }) => result !== 'passed');
   }

@@ -4,7 +4,7 @@
 import { COMMON_ACTIONS } from '@koi/lib/base/service-action';
 import type { Instant } from '@koi/lib/base/time';
 import type { Say } from '../facts/effect.ts';
-import type { ServiceRecord } from '../facts/record.ts';
+import type { MeasuredTimes, ServiceRecord } from '../facts/record.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { isInUse } from './host-services.ts';
 import { byStartOrder } from './priority-order.ts';
@@ -21,6 +21,8 @@ export class ServiceList {
   all: readonly Service[];
   /** Whether the services directory was read. Before that, nobody knows which services exist. */
   known = false;
+  /** K7: the times from before the host's boot, for the services that join the list. */
+  pastTimes: readonly MeasuredTimes[] = [];
   readonly #say: Say;
   /** Whether an earlier process has run services since the host's boot. */
   readonly #hasRecord: boolean;
@@ -57,6 +59,9 @@ export class ServiceList {
       const service = this.find(definition.name);
       if (service === undefined) {
         const added = new Service(definition);
+        const past = this.pastTimes.find((one) => one.service === added.name);
+        added.promotionTimes = past?.promotionTimes ?? [];
+        added.takedownTimes = past?.takedownTimes;
         // M17: a contested service goes on probation, because only then does the leader say whether it works on the
         // master.
         const isNew = !this.#trusted.has(added.name) || definition.contest !== undefined;

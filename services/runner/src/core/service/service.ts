@@ -68,6 +68,8 @@ export class Service {
   pendingRestart = '';
   /** See takedown-times.ts. */
   takedownTimes: TakedownTimes | undefined;
+  /** See promotion-times.ts. */
+  promotionTimes: readonly Duration[] = [];
   /** Whether its `before-demote` has run since it was promoted. */
   isPrepared = false;
   /** The last master that was passed to its scripts. */
@@ -164,6 +166,7 @@ export class Service {
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),
       ...(this.takedownTimes && { takedownTimes: this.takedownTimes }),
+      ...(this.promotionTimes.length > 0 && { promotionTimes: this.promotionTimes }),
       ...(restarts && { restarts }),
       ...((this.hasChecks || this.check.pastFailure !== '') && { check: this.check.record }),
       ...(this.hasData && { hasData: true }),
@@ -313,6 +316,9 @@ export class Service {
       this.check.reset();
       if (this.isServing) this.check.stage = 'new';
     }
+    // Another check may take longer to pass.
+    if (!deepEqual(this.definition.status?.master, definition.status?.master))
+      this.promotionTimes = [];
     this.definition = definition;
     const waits = before !== undefined && pendingSettings(before, wanted).length > 0;
     this.#held = waits ? settingsInForce(before, wanted) : undefined;

@@ -60,13 +60,14 @@ export class Supervision {
 
   /** `found`: the services of the previous process, with their states (M6). */
   constructor(
-    options: SchedulerOptions & Pick<RunnerOptions, 'recovery'>,
+    options: SchedulerOptions & Pick<RunnerOptions, 'recovery' | 'pastTimes'>,
     emit: (effect: Effect) => void,
     found?: RunnerRecord,
   ) {
     this.#options = options;
     this.#say = (level, text) => emit({ kind: 'log', level, text });
     this.#list = new ServiceList(this.#say, found?.services);
+    this.#list.pastTimes = options.pastTimes ?? [];
     this.admission = new Admission(this.#list, this.#say);
     this.renamedDatabases = new RenamedDatabases(this.#list, this.#say);
     this.kills = new Kills(this.#list, emit);
