@@ -38,6 +38,8 @@ interface FolderReaderOptions {
   readonly agents?: AgentFolders | undefined;
   /** Services of an earlier process. */
   readonly found?: readonly FolderEntry[] | undefined;
+  /** The paths of the services before the host's boot. They count if `found` is empty. */
+  readonly knownPaths?: readonly string[] | undefined;
 }
 
 /**
@@ -47,14 +49,19 @@ interface FolderReaderOptions {
 export function createFolderReader(
   directory: string,
   log: { warn(text: string): void },
-  { lock, agents = agentFoldersOf(directory), found: left = [] }: FolderReaderOptions = {},
+  {
+    lock,
+    agents = agentFoldersOf(directory),
+    found: left = [],
+    knownPaths = [],
+  }: FolderReaderOptions = {},
 ): { read(): Promise<FolderContents> } {
   let warned: ReadonlySet<string> = new Set();
   let reading: Promise<FolderContents> | undefined;
   /** The fingerprints of scripts from the time when nobody else could change them. */
   const safe = new Map<string, string>();
   const settings = new KnownSettings(agents, left);
-  let lastPaths = left.map(pathOf);
+  let lastPaths = left.length > 0 ? left.map(pathOf) : knownPaths;
 
   return {
     // Only one reading at a time: on a hanging disk they would pile up and block all of Node's threads.

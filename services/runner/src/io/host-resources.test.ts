@@ -3,9 +3,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '@koi/lib/base/until.fixture';
 import { type Bulletin, bulletinOf } from '@koi/lib/protocol/bulletin';
 import { type Disk, NO_DISK } from '@koi/lib/services/server-files';
-import type { FolderEntry } from '@koi/lib/services/service-place';
+import { type FolderEntry, pathOf } from '@koi/lib/services/service-place';
 import test from 'ava';
-import type { RunnerRecord } from '../core/facts/record.ts';
+import { LOST_RECORD, type RunnerRecord } from '../core/facts/record.ts';
 import { begun, definition, Trial } from '../core/runner-core.fixture.ts';
 import { HostResources } from './host-resources.ts';
 
@@ -35,13 +35,14 @@ class Group {
     this.#member = this.#join(host);
   }
 
-  #join(host: HostResources, found?: RunnerRecord) {
+  #join(host: HostResources, found?: RunnerRecord, remembered: readonly FolderEntry[] = []) {
     const note = (text: string) => void this.log.push(text);
     return host.join(
       {
         read: async () => ({ kind: 'folder', services: this.entries }),
         wake: () => void nextTurn().then(() => this.read()),
         hasProcesses: (name) => this.running.includes(name),
+        remembered: remembered.map((entry) => ({ path: pathOf(entry), digests: '' })),
         log: { info: note, warn: note },
       },
       found,
@@ -70,6 +71,14 @@ class Group {
   restart(hasRecord: boolean): void {
     this.#member = this.#join(new HostResources(NO_DISK), hasRecord ? this.#record : undefined);
     this.trial.restart(10, hasRecord);
+  }
+
+  /** Starts with a track record that has this service, after a boot or the loss of the record. */
+  remember(entry: FolderEntry, isRecordLost: boolean): void {
+    this.#member = this.#join(new HostResources(NO_DISK), isRecordLost ? LOST_RECORD : undefined, [
+      entry,
+    ]);
+    if (isRecordLost) this.trial.restart(10, false);
   }
 
   scriptsOf(name: string): readonly string[] {
@@ -192,6 +201,29 @@ for (const [evidence, bulletin] of Object.entries({
     t.deepEqual(group.scriptsOf('backup'), []);
   });
 }
+
+test('M17, K7: after a boot, the track record shows the original, unless the cluster knows better', async (t) => {
+  for (const [bulletin, name] of [
+    [NOTHING, 'web'],
+    [bulletinOf([], [], [], ['backup']), 'backup'],
+  ] as const) {
+    const group = new Group(new HostResources(NO_DISK), COPY, WEB);
+    group.remember(WEB, false);
+    await group.settle(undefined, bulletin);
+    t.deepEqual(
+      group.trial.runner.services.map((one) => [one.name, one.state]),
+      [[name, 'started']],
+    );
+  }
+});
+
+test('M17, K7: without the record, the original counts as promoted before a leader is heard', async (t) => {
+  const group = new Group(new HostResources(NO_DISK), COPY, WEB);
+  group.remember(WEB, true);
+  await group.read();
+  t.like(group.trial.runner, { promoted: true, services: [{ name: 'web' }] });
+  t.is(group.trial.runner.services.length, 1);
+});
 
 test('M17: without evidence neither runs, even if the record is lost, until one is removed', async (t) => {
   const { group, runner } = await serving();

@@ -24,6 +24,8 @@ export interface GroupAccess {
   readonly wake: () => void;
   /** M6: whether a service has processes from before the loss of the record. */
   readonly hasProcesses: (service: string) => boolean;
+  /** K7: the services of the previous koi-runner, which may have run before the host's boot. */
+  readonly remembered: readonly { readonly path: string; readonly digests: string }[];
   readonly log: Pick<SentenceLog, 'info' | 'warn'>;
 }
 
@@ -42,6 +44,7 @@ interface Group extends GroupAccess {
   /** The keys that its entries had when they were last compared with the other groups' directories. */
   compared?: readonly string[];
   supervised: readonly Supervised[];
+  readonly isRecordLost: boolean;
   bulletin?: Bulletin | undefined;
   /** The messages about its services that its core last received. Undefined until the first reading. */
   told?: readonly string[];
@@ -113,7 +116,11 @@ export class HostResources {
 
   /** Adds a group, with the record of the previous process. */
   join(access: GroupAccess, found: RunnerRecord | undefined) {
-    const group: Group = { ...access, supervised: supervisedIn(found) };
+    const group: Group = {
+      ...access,
+      supervised: supervisedIn(found),
+      isRecordLost: found?.lost === true,
+    };
     this.#groups.add(group);
     return {
       /** Reads the group's directory, and passes the admitted services to `use`. Also returns them. */
@@ -217,6 +224,10 @@ export class HostResources {
         resources: this.#resources.get(keyOf(entry)) ?? [],
         holder: current.get(entry.name),
         hasProcesses: group.told === undefined && group.hasProcesses(entry.name),
+        isRemembered: group.remembered.some(
+          ({ path, digests }) => path === pathOf(entry) && digests === (entry.digests ?? ''),
+        ),
+        isRecordLost: group.told === undefined && group.isRecordLost,
         bulletin: group.bulletin,
       }));
     });

@@ -183,7 +183,11 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   /** The failures from before the boot. They wait here until the core knows their services. */
   let recalled = record === undefined || record.lost ? track.failures : undefined;
   const lock = new FolderLock(servicesDirectory);
-  const folder = createFolderReader(servicesDirectory, log, { lock, found: places });
+  const folder = createFolderReader(servicesDirectory, log, {
+    lock,
+    found: places,
+    knownPaths: track.services.map(({ path }) => path),
+  });
   let handingBack: readonly string[] = [];
   const canFence = () => fence !== undefined && canStart(fence);
   let fenceHook = canFence();
@@ -198,6 +202,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
         record?.lost === true &&
         trees instanceof CgroupTrees &&
         trees.processesOf(service).length > 0,
+      remembered: track.services,
       log,
     },
     record,

@@ -11,6 +11,7 @@ import type { Config } from '@koi/lib/config/config';
 import { lastingDirectory } from '@koi/lib/config/lasting-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { type Report, servesWithoutFault, type TrackRecord } from '@koi/lib/protocol/report';
+import { pathOf } from '@koi/lib/services/service-place';
 import * as v from 'valibot';
 import type { PastFailure } from '../core/facts/input.ts';
 import type { MeasuredTimes, RunnerRecord } from '../core/facts/record.ts';
@@ -34,6 +35,7 @@ const Stored = v.object({
     }),
   ),
   // The remaining keys are missing in the files of 0.3.0.
+  services: v.optional(v.array(v.object({ path: v.string(), digests: v.string() })), []),
   times: v.optional(
     v.array(
       v.object({
@@ -71,6 +73,7 @@ export class TrackRecordKeeper {
       host,
       startTime: Date.now(),
       failures: [],
+      services: [],
       times: [],
     };
   }
@@ -79,11 +82,16 @@ export class TrackRecordKeeper {
     return this.#present.failures;
   }
 
+  /** M17: the services that koi-runner has supervised, with the digests of their settings. */
+  get services(): Stored['services'] {
+    return this.#present.services;
+  }
+
   get times(): readonly MeasuredTimes[] {
     return this.#present.times;
   }
 
-  /** Notes the measured times in the runner's record. They are stored with the next report. */
+  /** Notes the services in the runner's record, and their times. They are stored with the next report. */
   noteRecord({ services }: Pick<RunnerRecord, 'services'>): void {
     // Before the services directory is read, the record has no services.
     if (services.length === 0) return;
@@ -92,7 +100,11 @@ export class TrackRecordKeeper {
         ? []
         : { service: definition.name, promotionTimes, ...(takedownTimes && { takedownTimes }) },
     );
-    this.#present = { ...this.#present, times };
+    const supervised = services.flatMap(({ definition, removed }) => {
+      const { place, contest, digests = '' } = definition;
+      return place && !contest && !removed ? { path: pathOf({ place }), digests } : [];
+    });
+    this.#present = { ...this.#present, services: supervised, times };
   }
 
   /** Notes a report of this runner, and returns the record to send with it. It never waits for the disk. */

@@ -23,6 +23,10 @@ export interface Claimant {
   readonly holder: Holder | undefined;
   /** M6: whether it has processes from before the loss of the record. */
   readonly hasProcesses: boolean;
+  /** K7: whether an earlier koi-runner has supervised it with these settings, according to the track record. */
+  readonly isRemembered: boolean;
+  /** M6: whether the record of its group is lost, and the track record has to stand in for it. */
+  readonly isRecordLost: boolean;
   /** The bulletin of its group. Undefined until a leader is heard. */
   readonly bulletin: Bulletin | undefined;
 }
@@ -39,22 +43,39 @@ export interface Ruling {
 }
 
 /** How well this host's record supports a claim. */
-const STANDING = { none: 0, hasProcesses: 1, supervised: 2, neverBegun: 3, holds: 4 } as const;
+const STANDING = {
+  none: 0,
+  remembered: 1,
+  hasProcesses: 2,
+  supervised: 3,
+  neverBegun: 4,
+  holds: 5,
+} as const;
 
-function standingOf({ holder, hasProcesses }: Claimant, resource: Resource): number {
-  if (holder === undefined) return hasProcesses ? STANDING.hasProcesses : STANDING.none;
+function standingOf(claimant: Claimant, resource: Resource): number {
+  const { holder, hasProcesses, isRemembered, isRecordLost } = claimant;
+  if (holder === undefined && hasProcesses) return STANDING.hasProcesses;
+  if (holder === undefined)
+    return isRemembered && isRecordLost ? STANDING.remembered : STANDING.none;
   if (clashOf(holder.resources, [resource]) === undefined) return STANDING.supervised;
   return holder.isOnProbation && !holder.isInUse ? STANDING.neverBegun : STANDING.holds;
 }
 
-/** What the cluster knows of a service. Each fact outweighs all lesser ones together. */
-const EVIDENCE = { home: 1, worksOnMaster: 2, value: 4, inSyncSet: 8 } as const;
+/**
+ * What is known of a service. Each fact outweighs all lesser ones together. This host's memory counts for little, since
+ * the cluster may have changed while the host was off.
+ */
+const EVIDENCE = { home: 1, memory: 2, worksOnMaster: 4, value: 8, inSyncSet: 16 } as const;
 
-function evidenceOf(name: string, { inSync, values, proven, homes }: Bulletin): number {
+function evidenceOf(
+  { name, isRemembered }: Claimant,
+  { inSync, values, proven, homes }: Bulletin,
+): number {
   return (
     (inSync.some(({ service }) => service === name) ? EVIDENCE.inSyncSet : 0) +
     (values.some(({ service }) => service === name) ? EVIDENCE.value : 0) +
     (proven.includes(name) ? EVIDENCE.worksOnMaster : 0) +
+    (isRemembered ? EVIDENCE.memory : 0) +
     (homes?.own.includes(name) ? EVIDENCE.home : 0)
   );
 }
@@ -73,13 +94,10 @@ function outcomeOf(one: Claimant, rival: Claimant, clash: Clash): Outcome {
   // Both are running, and stopping either would also stop the other one's resource.
   if (own === STANDING.holds) return 'shared';
   if (one.bulletin === undefined || rival.bulletin === undefined) return 'pending';
-  const [known, rivals] = [
-    evidenceOf(one.name, one.bulletin),
-    evidenceOf(rival.name, rival.bulletin),
-  ];
+  const [known, rivals] = [evidenceOf(one, one.bulletin), evidenceOf(rival, rival.bulletin)];
   if (known !== rivals) return known > rivals ? 'wins' : 'loses';
   // Existing configurations may have such pairs, such as two equal workers. In one group they cannot have two masters.
-  const isSafe = known > EVIDENCE.home || folderOf(one) === folderOf(rival);
+  const isSafe = known >= EVIDENCE.worksOnMaster || folderOf(one) === folderOf(rival);
   return isSafe && isShareable(clash) ? 'shared' : 'contested';
 }
 
