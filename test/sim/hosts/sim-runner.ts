@@ -287,6 +287,7 @@ export class SimRunner {
           );
         },
         reconfigure: () => {},
+        recover: () => {},
         alone: ({ services }) => this.scripts.keepAlone(services),
         record: (effect) => does('record', () => this.#keep(effect.record, feed)),
         lease: (update) =>

@@ -170,7 +170,7 @@ function inheritedFor(own: Check, predecessor: Predecessor | undefined): Check |
   if (failed === undefined || own.result !== 'passed') return undefined;
   const text =
     `this host has taken over from ${predecessor?.host} although it failed this check. ` +
-    'Correct that here, and do not copy its files until then. If it is intended, restart koi-runner. ' +
+    'Correct that here, and do not copy its files until then. If it is intended, run `koi-admin recover`. ' +
     `As a standby it reported: ${failed.text}`;
   return { ...failed, text };
 }

@@ -180,6 +180,7 @@ export class InputRouter {
     if (recovery.hear(assignment.recovery)) {
       say('info', 'clearing failures on request');
       containment.retryAll();
+      this.#parts.emit({ kind: 'recover' });
       if (!supervision.failed) recovery.settle();
     }
     const before = this.#reconfigure;

@@ -170,8 +170,10 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const clients = new ClientWaker(keepers, clock, alarms);
   clients.place(places);
   const exchange = new ManifestExchange(sides, (text) => linkLog.info(text));
+  const track = new TrackRecordKeeper(config, group, log);
   const installations = new InstallationWatch({
     host: name,
+    pastDifferences: track.differences,
     neighbours: () => hostResources.all(),
     exchange,
     clock,
@@ -179,7 +181,6 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     onFault,
   });
   let { differs } = config.runner;
-  const track = new TrackRecordKeeper(config, group, log);
   /** The failures from before the boot. They wait here until the core knows their services. */
   let recalled = record === undefined || record.lost ? track.failures : undefined;
   const lock = new FolderLock(servicesDirectory);
@@ -234,6 +235,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     report: ({ report, except }) => {
       lastReport = report;
       scriptTimes = report.scriptTimes ?? scriptTimes;
+      track.noteDifferences(installations.differences);
       const whole = {
         ...report,
         handingBack,
@@ -261,6 +263,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       installations.hurry();
       void reload.reload('reload requested by the leader').catch(unlessConfigError(onFault));
     },
+    recover: () => installations.forgetDifferences(),
     record: (effect) => {
       deadmanLink.keep(effect.record);
       options.hostServices.note(group, effect.record);

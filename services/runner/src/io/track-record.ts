@@ -9,17 +9,25 @@ import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
 import { lastingDirectory } from '@koi/lib/config/lasting-directory';
+import { UnitFiles } from '@koi/lib/installation/unit-scope';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { type Report, servesWithoutFault, type TrackRecord } from '@koi/lib/protocol/report';
 import { pathOf } from '@koi/lib/services/service-place';
 import * as v from 'valibot';
 import type { PastFailure } from '../core/facts/input.ts';
 import type { MeasuredTimes, RunnerRecord } from '../core/facts/record.ts';
+import type { PastDifference } from './installation/installation-watch.ts';
 
 /** How often a serving master stores the time. After a power cut, `servedTime` is at most this much too early. */
 const STORED_EVERY: Duration = 60_000;
 
 const TIME_OF_SERVICE: ReadonlySet<string> = new Set<keyof Stored>(['servedTime']);
+
+const StoredCheck = v.object({
+  name: v.string(),
+  result: v.picklist(['passed', 'warning', 'failed']),
+  text: v.string(),
+});
 
 const Stored = v.object({
   cluster: v.string(),
@@ -36,6 +44,18 @@ const Stored = v.object({
   ),
   // The remaining keys are missing in the files of 0.3.0.
   services: v.optional(v.array(v.object({ path: v.string(), digests: v.string() })), []),
+  differences: v.optional(
+    v.array(
+      v.object({
+        service: v.string(),
+        host: v.string(),
+        compared: v.pipe(v.array(StoredCheck), v.readonly()),
+        digest: v.string(),
+        inherited: v.optional(UnitFiles),
+      }),
+    ),
+    [],
+  ),
   times: v.optional(
     v.array(
       v.object({
@@ -74,6 +94,7 @@ export class TrackRecordKeeper {
       startTime: Date.now(),
       failures: [],
       services: [],
+      differences: [],
       times: [],
     };
   }
@@ -89,6 +110,15 @@ export class TrackRecordKeeper {
 
   get times(): readonly MeasuredTimes[] {
     return this.#present.times;
+  }
+
+  get differences(): readonly PastDifference[] {
+    return this.#present.differences;
+  }
+
+  /** K6: notes how this host differed from the master from which it took over. That is stored with the next report. */
+  noteDifferences(differences: readonly PastDifference[]): void {
+    this.#present = { ...this.#present, differences: [...differences] };
   }
 
   /** Notes the services in the runner's record, and their times. They are stored with the next report. */

@@ -30,8 +30,18 @@ interface WatchedService {
   told?: ComparisonChecks | undefined;
 }
 
+/** K7: what a host remembers across boots if it has taken over although it differed from the master. */
+export interface PastDifference extends Predecessor {
+  readonly service: string;
+  /** The host's own digest at that time, and the unit files of the master that its survey included. */
+  readonly digest: string;
+  readonly inherited?: SurveyOrder['inherited'];
+}
+
 export interface WatchOptions {
   readonly host: string;
+  /** The `differences` of the previous koi-runner. */
+  readonly pastDifferences: readonly PastDifference[];
   /** Returns the host's services in all groups. */
   readonly neighbours: () => readonly FolderEntry[];
   readonly exchange: ManifestExchange;
@@ -45,6 +55,8 @@ export class InstallationWatch {
   readonly #rounds: ComparisonRounds;
   readonly #ending = new AbortController();
   #services: readonly WatchedService[] = [];
+  /** The differences of the previous koi-runner, until the services directory is read. */
+  #pastDifferences: readonly PastDifference[];
   #isSurveying = false;
   #isExchanging = false;
   #cancelTimer = () => {};
@@ -52,6 +64,24 @@ export class InstallationWatch {
   constructor(options: WatchOptions) {
     this.#options = options;
     this.#rounds = new ComparisonRounds(options.host);
+    this.#pastDifferences = options.pastDifferences;
+  }
+
+  /** The differences that the next koi-runner has to know. */
+  get differences(): readonly PastDifference[] {
+    const present = this.#services.flatMap((one) => {
+      const { host, compared, digest } = predecessorOf(one) ?? {};
+      if (!host || !compared || !digest) return [];
+      return { service: one.name, host, compared, digest, inherited: one.inherited };
+    });
+    return [...this.#pastDifferences, ...present];
+  }
+
+  /** Accepts this host's files as the right ones, after `koi-admin recover`. */
+  forgetDifferences(): void {
+    this.#pastDifferences = [];
+    for (const service of this.#services) service.unlike = undefined;
+    this.#rounds.exchangeNow();
   }
 
   /** Picks the services that have the key `same` or units. `differs`: this host's `runner.differs`. */
@@ -69,8 +99,11 @@ export class InstallationWatch {
       const times = { addedAt, surveyedAt: addedAt, fetchedAt: LONG_AGO };
       const findings = known?.findings ?? { own: [], compared: undefined, problem: '', ...times };
       const hasOnlyUnits = same.packages.length + same.paths.length === 0;
-      return { ...known, name, subject, findings: { ...findings, hasOnlyUnits } };
+      const past = this.#pastDifferences.find(({ service }) => service === name);
+      const earlier = known ?? { unlike: past, inherited: past?.inherited };
+      return { ...earlier, name, subject, findings: { ...findings, hasOnlyUnits } };
     });
+    this.#pastDifferences = [];
   }
 
   /** Makes the next round due at once, because an administrator has just changed something. */
@@ -203,8 +236,8 @@ export class InstallationWatch {
 }
 
 /** Returns the master from which this host differed when it took over, unless its own files have changed since. */
-function predecessorOf({ unlike, survey }: WatchedService): Predecessor | undefined {
-  return unlike?.digest === survey?.digest ? unlike : undefined;
+function predecessorOf({ unlike, survey }: WatchedService): WatchedService['unlike'] {
+  return survey === undefined || unlike?.digest === survey.digest ? unlike : undefined;
 }
 
 /**

@@ -105,6 +105,7 @@ const world: ByKind<Effect> = {
   kill: ({ service, reason }) => scripts.kill(service, reason),
   'read-folder': () => void readFolder().catch(onFault),
   reconfigure: () => {},
+  recover: () => {},
   record: ({ record }) => deadmanLink.keep(record),
   lease: (update) => deadmanLink.lease(update),
   'claim-demotion': ({ epoch, force }) => deadmanLink.claim(epoch, force),
