@@ -154,6 +154,29 @@ withCgroups('so has a server in a cgroup of its own, except for its long queries
   await until(() => !isRaised(idle) && !isRaised(query));
 });
 
+withCgroups(
+  'a daemon that a killed script has started with su loses its priority too',
+  async (t) => {
+    const directory = join(cgroupMount() ?? '', `koi-logins-${process.pid}`);
+    const trees = new CgroupTrees(directory);
+    const [ofScript = 0, ofUser = 0] = ['session-c1.scope', 'session-1.scope'].map((session) => {
+      const cgroup = join(directory, 'users', session);
+      mkdirSync(cgroup, { recursive: true });
+      const script = `{ echo 0 >${cgroup}/cgroup.procs; exec sleep 60; } >/dev/null 2>&1 & echo $!`;
+      return Number(spawnSync('bash', ['-c', script]).stdout);
+    });
+    t.teardown(async () => {
+      await until(trees.kill('users'));
+      trees.close();
+    });
+    await until(() => trees.processesOf('users').length === 2);
+    t.true(readScheduling(ofScript)?.realTime);
+    changePriority('reset', [trees.treeOf('web')]);
+    await until(() => readScheduling(ofScript)?.realTime === false);
+    t.true(readScheduling(ofUser)?.realTime);
+  },
+);
+
 function childrenOf(id: number): readonly number[] {
   const ids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   return ids.map(Number).filter((one) => readScheduling(one)?.parent === id);
