@@ -129,10 +129,10 @@ export function mountDifferences(own: Manifest, master: Manifest): readonly Moun
     });
 }
 
-/** Returns the links that lead nowhere on a host, although they lead somewhere on the master. */
-export function danglingLinks(own: Manifest, master: Manifest): readonly string[] {
-  const working = new Set(master.entries.filter((one) => !one.dangles).map(({ path }) => path));
-  return own.entries.filter((one) => one.dangles && working.has(one.path)).map(({ path }) => path);
+/** Returns the master's entries for the links that lead somewhere there, but nowhere on this host. */
+export function danglingLinks(own: Manifest, master: Manifest): readonly Entry[] {
+  const broken = new Set(own.entries.filter((one) => one.dangles).map(({ path }) => path));
+  return master.entries.filter((one) => !one.dangles && broken.has(one.path));
 }
 
 /** Returns how a host's entry differs from the master's, or undefined if it does not. */

@@ -42,6 +42,8 @@ export const Entry = v.object({
   supplier: v.optional(v.string()),
   /** Set for a link that leads nowhere. */
   dangles: v.optional(v.literal(true)),
+  /** The mount point of a link's target, if that file system is not in /etc/fstab. A service's script may mount it. */
+  targetMount: v.optional(v.string()),
 });
 
 export type Entry = v.InferOutput<typeof Entry>;

@@ -294,3 +294,11 @@ test.serial(
     t.is(manifest.entries.length, 1);
   },
 );
+
+asRoot('K6: a link names the mount point of its target, if that is not in /etc/fstab', (t) => {
+  const { top, type, scope } = tree(t, 'mkdir app disk; mount -t tmpfs none disk');
+  t.teardown(() => type('umount disk'));
+  type('touch disk/file; ln -s ../disk/file app/link');
+  const { entries } = decodeManifest(surveyInstallation(scope('app')).manifest);
+  t.like(entries.at(-1), { content: '../disk/file', targetMount: join(top, 'disk') });
+});

@@ -156,7 +156,9 @@ export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): 
   const { managed: _, ...named } = tree.scope;
   const suppliers = findSuppliers(files, earlier?.suppliers);
   const { scope, packages } = widenScope(named, suppliers);
-  const statuses = files.map((file) => `${file.place} ${statusOf(file)} ${file.target}`).join('\0');
+  const statuses = files
+    .map((file) => `${file.place} ${statusOf(file)} ${file.target} ${file.targetMount}`)
+    .join('\0');
   const accounts = accountsStamp();
   const stamp = hash(
     'sha256',
@@ -194,6 +196,7 @@ export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): 
         ...(owner && { package: owner }),
         ...(supplier && scope.packages.includes(supplier) && { supplier }),
         ...(file.target === '' && { dangles: true as const }),
+        ...(file.targetMount && { targetMount: file.targetMount }),
       },
     ];
   });

@@ -18,6 +18,8 @@ export interface FoundFile {
   readonly stats: Stats;
   /** A link's final target, or empty if it dangles. Undefined for other files, and for /run or a managed path. */
   readonly target?: string | undefined;
+  /** The mount point of a link's target, if that file system is not in /etc/fstab. */
+  readonly targetMount?: string | undefined;
 }
 
 export interface Tree {
@@ -92,6 +94,7 @@ export function walkTree(named: Scope, redirected: Readonly<Record<string, strin
   const paths: string[] = [];
   const skipped = new Set(named.skipped);
   const points = mountPoints(placeOf);
+  const isMountedOnDemand = (place: string) => points.get(place) === 'mounted';
   const managed = new Set(identitiesAt(named.managed ?? []));
   const managedPlaces = (named.managed ?? []).flatMap((path) => [
     placeOf(path),
@@ -127,12 +130,9 @@ export function walkTree(named: Scope, redirected: Readonly<Record<string, strin
       ignored.push(path);
       return;
     }
-    files.push({
-      path,
-      place,
-      stats,
-      target: stats.isSymbolicLink() ? targetOfLink(place, managedPlaces) : undefined,
-    });
+    const target = stats.isSymbolicLink() ? targetOfLink(place, managedPlaces) : undefined;
+    const targetMount = target ? pathsTo(target).findLast(isMountedOnDemand) : undefined;
+    files.push({ path, place, stats, target, targetMount });
     size.files += 1;
     size.bytes += stats.size;
     if (stats.isFile()) bytes += stats.size;

@@ -5,9 +5,11 @@ import { deserialize, serialize } from 'node:v8';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { managedPaths } from '@koi/lib/installation/managed-paths';
 import { decodeManifest } from '@koi/lib/installation/manifest';
+import { mountPoints } from '@koi/lib/installation/mount-points';
 import { scopeOf, withoutDifferences, withoutManaged } from '@koi/lib/installation/scope';
 import { withSuppliersOf } from '@koi/lib/installation/suppliers';
 import { surveyInstallation } from '@koi/lib/installation/survey';
+import { placeOf } from '@koi/lib/installation/tree-walk';
 import { findUnitFiles } from '@koi/lib/installation/unit-files';
 import { withUnitFiles } from '@koi/lib/installation/unit-scope';
 import { comparedChecks, ownChecks } from './io/installation/installation-checks.ts';
@@ -32,7 +34,12 @@ async function carryOut(order: SurveyOrder): Promise<SurveyResult> {
       ...master,
       manifest: master.digest === survey.digest ? own : decodeManifest(master.manifest),
     };
-    const compared = model && comparedChecks(service, withSuppliersOf(model.manifest, own), model);
+    const points = mountPoints(placeOf);
+    const compared =
+      model &&
+      comparedChecks(service, withSuppliersOf(model.manifest, own), model, (point) =>
+        points.has(point),
+      );
     return { kind: 'surveyed', survey, packaged, inherited, own: ownChecks(own), compared };
   } catch (error) {
     return { kind: 'failed', problem: messageOf(error) };

@@ -120,6 +120,12 @@ const CASES: readonly (readonly [string, ManifestSketch, RegExp, ManifestSketch?
     { files: { [SITE]: { kind: 'link' } } },
   ],
   [
+    'a link leads into a file system that only the master has mounted',
+    { files: { [SITE]: { kind: 'link', dangles: true } } },
+    /^same-files warning: the link \S+shop.conf leads into a file system/,
+    { files: { [SITE]: { kind: 'link', targetMount: MEDIA } } },
+  ],
+  [
     'a link leads nowhere on both hosts',
     { files: { [SITE]: { kind: 'link', dangles: true } } },
     /^$/,
@@ -258,4 +264,14 @@ test('K6: an implied path is compared only if both hosts imply it, and need not 
       .join(''),
     '',
   );
+});
+
+test('K6: a broken link fails the check if this host has the file system of its target too', (t) => {
+  const own = manifestOf({ ...MASTER, files: { [SITE]: { kind: 'link', dangles: true } } });
+  const manifest = manifestOf({
+    ...MASTER,
+    files: { [SITE]: { kind: 'link', targetMount: MEDIA } },
+  });
+  const checks = comparedChecks('shop', own, { host: 'a', manifest }, (point) => point === MEDIA);
+  t.like(checks.at(-1), { name: 'same-files', result: 'failed' });
 });

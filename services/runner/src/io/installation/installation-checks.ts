@@ -28,6 +28,9 @@ export interface Model {
   readonly unlikeHost?: string;
 }
 
+/** Whether this host has a file system at a mount point, or should have one by its /etc/fstab. */
+type HasMount = (point: string) => boolean;
+
 interface Finding {
   readonly isFailure: boolean;
   readonly text: string;
@@ -155,7 +158,33 @@ function mountFindings(own: Manifest, { host, manifest }: Model): readonly Findi
   ];
 }
 
-function fileCheck(service: string, own: Manifest, model: Model): Check {
+/** A link into a file system that only the master has mounted is no failure, since a takeover may mount it here. */
+function linkFindings(
+  own: Manifest,
+  { host, manifest }: Model,
+  hasMount: HasMount,
+): readonly Finding[] {
+  const { broken = [], unmounted = [] } = Object.groupBy(
+    danglingLinks(own, manifest),
+    ({ targetMount }) =>
+      targetMount === undefined || hasMount(targetMount) ? 'broken' : 'unmounted',
+  );
+  return [
+    ...about(
+      broken.map(({ path }) => shownPath(path)),
+      true,
+      (list) => `the link ${list} is broken, although its target exists on the master ${host}`,
+    ),
+    ...about(
+      unmounted.map(({ path }) => shownPath(path)),
+      false,
+      (list) =>
+        `the link ${list} leads into a file system that only the master ${host} has mounted`,
+    ),
+  ];
+}
+
+function fileCheck(service: string, own: Manifest, model: Model, hasMount: HasMount): Check {
   const { host, manifest } = model;
   const all = fileDifferences(own, manifest);
   const paths = (list: readonly FileDifference[]) => list.map(({ entry }) => shownPath(entry.path));
@@ -169,11 +198,7 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
     ...(missed.length > 0
       ? about(paths(missed), true, lacks)
       : about(paths(ofKind('lacking')), false, lacks)),
-    ...about(
-      danglingLinks(own, manifest).map(shownPath),
-      true,
-      (list) => `the link ${list} is broken, although its target exists on the master ${host}`,
-    ),
+    ...linkFindings(own, model, hasMount),
     ...about(
       paths(ofKind('content')),
       false,
@@ -212,8 +237,13 @@ function isNamed({ scope }: Manifest, { name }: Check): boolean {
 }
 
 /** Returns the checks of a standby that has the master's manifest. */
-export function comparedChecks(service: string, own: Manifest, model: Model): readonly Check[] {
-  const checks = [packageCheck(own, model), fileCheck(service, own, model)];
+export function comparedChecks(
+  service: string,
+  own: Manifest,
+  model: Model,
+  hasMount: HasMount = () => false,
+): readonly Check[] {
+  const checks = [packageCheck(own, model), fileCheck(service, own, model, hasMount)];
   return checks.filter((check) => isNamed(own, check));
 }
 
