@@ -27,6 +27,9 @@ description: |
   `LVM-activate` or a similar agent, each possible master needs a working watchdog or a fence hook. Otherwise
   `koi-setup add-service` refuses the service, and koi is not READY. To set up a watchdog, run `koi-setup watchdog`.
 
+  Only after the services above a disk have stopped does it show whether something else still uses the disk, such as a
+  loop device. `Filesystem` then tries to unmount it for about 30 s in all, and koi gives the switchover up.
+
   koi also warns if you manage a DRBD resource through an OCF agent, because it does not protect that resource's data.
   A secondary with outdated data still reports UpToDate, so koi might promote it. Use koi's own `drbd` agent instead.
 

@@ -74,6 +74,17 @@ test('an agent that cannot be promoted runs only on the master', (t) => {
   t.is(run('demote', { stop: 1 }), 'stop 1');
 });
 
+test('after Filesystem has failed to unmount a disk, the further attempts are short', (t) => {
+  const { service, run } = open(t, 'no', { 'resource-agent': 'test/Filesystem' });
+  const script = '#!/bin/sh\necho "$1 $OCF_RESKEY_CRM_meta_timeout"\nexit $CODE_stop\n';
+  writeFileSync(join(service.folder, 'resource.d/test/Filesystem'), script, { mode: 0o755 });
+  t.is(run('demote', { stop: 1 }), 'stop 1');
+  t.is(run('stop', { stop: 1 }), 'stop 4000 1');
+  t.is(run('demote', { stop: 1 }), 'stop 1');
+  t.is(run('stop'), 'stop 4000 0');
+  t.is(run('stop'), 'stop 0');
+});
+
 test("an action gets the agent's own timeout if that is longer than koi's", (t) => {
   const { service, run } = open(t, 'no');
   const file = join(service.tell, 'until');
