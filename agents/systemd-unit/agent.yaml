@@ -43,8 +43,13 @@ description: |
   is enabled, if the drop-in is missing, or if another drop-in overrides koi's by setting `Restart=`. A standby with
   such an overriding drop-in cannot take over, and fails the `unit-can-start` check.
 
-  If `base-unit` fails on the master, the `base-unit-active` check only warns. If you want a failover in that case,
-  make `unit` depend on `base-unit` with `BindsTo=`.
+  If `base-unit` exits on the master, koi restarts it at the next status check if its `Restart=` setting calls for
+  that. If it has failed, the `base-unit-active` check only warns. If you want a failover in that case, make `unit`
+  depend on `base-unit` with `BindsTo=`.
+
+  In maintenance mode, a unit that exits stays down, whatever its `Restart=` setting. koi starts nothing in that mode,
+  and systemd must not restart the unit, because it cannot know whether the host is still master. Run
+  `systemctl start` on the master if you need the unit before maintenance ends.
 
   A start or a planned demotion may take as long as the unit's TimeoutStartSec or TimeoutStopSec allows, or up to 6
   minutes if that is set to infinity. To use a different limit, set a timeout such as `promote: { timeout: 20s }` in
