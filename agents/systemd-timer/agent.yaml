@@ -5,13 +5,16 @@ description: |
   before another host becomes master. It does not change the unit files of the timer or the job.
 
   An enabled timer or job would also run when a standby boots, so koi disables both whenever it finds them enabled.
-  `koi-setup hand-back` enables them again on the host that keeps the timer.
+  `koi-setup hand-back` enables them again on the host that keeps the timer. A job that has `WantedBy=` with the
+  `unit` of a `systemd-unit` service stays linked to that unit, because it starts only on the master.
 
   koi compares the local files of the timer and the job, their drop-ins and the job's programs between the hosts, and
   `koi-setup copy-config` copies them. If a difference is intentional, add `SERVICE.unit-file` to `runner.differs`.
 
   The master stores the time of the last run in the cluster, so that a new master does not repeat that run. However,
   if the master dies within seconds of starting a job, the next master may not know about the run, and may repeat it.
+  Starting a job and recording it cannot be a single step, and recording it first would risk losing the run instead.
+  So make the job safe to repeat.
 
   A run can become due while there is no master. If the timer has `Persistent=true`, the new master makes up for that
   run. Otherwise the run is skipped, as it would be during a reboot.

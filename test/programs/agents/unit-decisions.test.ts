@@ -46,3 +46,49 @@ asRoot("the master restarts its base unit as that unit's Restart= says, under th
   t.false(restarts('always', 'success', { IS_STOPPED: '1' }));
   t.false(restarts('always', 'success', { KOI_EPOCH: '2' }));
 });
+
+asRoot(
+  'a job stays linked to an application that runs only on the master, and to no other',
+  (t) => {
+    const systemctl = String.raw`case $* in
+    *' stopped.service') printf 'inactive\ndisabled\n' ;;
+    show*) printf 'active\nenabled\n' ;;
+  esac`;
+    const { service, path } = open(t, 'systemd-timer', systemctl);
+    const [etc = '', run = '', saved = ''] = ['etc', 'run', 'saved'].map((one) =>
+      join(service.folder, one),
+    );
+    const manage = (unit: string, text: string) => {
+      mkdirSync(join(run, `system/${unit}.d`), { recursive: true });
+      writeFileSync(join(run, `system/${unit}.d/zz-koi.conf`), text);
+    };
+    for (const unit of [
+      'base.service',
+      'later.service',
+      'multi-user.target',
+      'stopped.service',
+      'web.service',
+    ]) {
+      mkdirSync(join(etc, `system/${unit}.wants`), { recursive: true });
+      symlinkSync('/opt/job.service', join(etc, `system/${unit}.wants/job.service`));
+    }
+    mkdirSync(saved);
+    manage('web.service', '');
+    manage('base.service', '# It runs on every host.\n');
+    const linksAfter = (verb: string) => {
+      const script = `mount --bind ${etc} /etc/systemd && mount --bind ${saved} /var/lib &&
+      mount -t tmpfs none /run && cp -r ${run} /run/systemd &&
+      ${ROOT}/agents/systemd-timer/boot-links ${verb} job.service`;
+      const { code, said } = service.runCommand(['unshare', '--mount', 'sh', '-c', script], path);
+      t.is(code, 0, said);
+      const folders = readdirSync(join(etc, 'system'));
+      return folders
+        .filter((one) => readdirSync(join(etc, 'system', one)).length > 0)
+        .map((one) => one.split('.')[0]);
+    };
+    t.deepEqual(linksAfter('disable'), ['stopped', 'web']);
+    manage('later.service', '');
+    t.deepEqual(linksAfter('relink'), ['later', 'stopped', 'web']);
+    t.is(linksAfter('restore').length, 5);
+  },
+);
