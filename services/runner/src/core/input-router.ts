@@ -62,7 +62,7 @@ export class InputRouter {
       Object.assign(this.#parts.options, options);
       this.#parts.roundAt = earliest(this.#parts.roundAt, now + options.statusInterval);
     },
-    stop: (_input, now) => this.#onStop(now),
+    stop: ({ endsHost = false }, now) => this.#onStop(endsHost, now),
     detach: () => {
       this.#parts.say('info', 'detaching: everything is left running for the next koi-runner');
       this.#parts.shutdown.detached = true;
@@ -191,12 +191,14 @@ export class InputRouter {
     this.#parts.roundAt = now;
   }
 
-  #onStop(now: Instant): void {
+  #onStop(endsHost: boolean, now: Instant): void {
     const { shutdown, supervision, maintenance, keepsServices } = this.#parts;
     if (!shutdown.begun) {
-      const services = maintenance
-        ? 'are left as they are, because maintenance is on'
-        : 'will be taken down first';
+      shutdown.endsHost = endsHost;
+      const services =
+        maintenance && !endsHost
+          ? 'are left as they are, because maintenance is on'
+          : 'will be taken down first';
       shutdown.begin(`services ${services}`, now);
       return;
     }

@@ -149,3 +149,30 @@ test('M8: during maintenance, a promoted service can still store a value', (t) =
   trial.pass(1_000);
   t.deepEqual(trial.report?.values, [{ service: 'web', text: '17' }]);
 });
+
+test('M8: at a shutdown of the host, services go down in their order in spite of maintenance', (t) => {
+  const scriptsAt = (endsHost: boolean) => {
+    const trial = Trial.master(definition('disk', 10), definition('web', 20));
+    trial.assign({ target: 'master', maintenance: { on: true, change: 1 } });
+    trial.pass(60_000);
+    const before = trial.effects.length;
+    trial.feed({ kind: 'stop', endsHost });
+    trial.finish();
+    t.deepEqual(trial.effects.at(-1), { kind: 'exit', detached: !endsHost });
+    t.like(trial.report, { released: 0, promoted: !endsHost });
+    return begun(trial.effects.slice(before));
+  };
+  t.deepEqual(scriptsAt(true), ['web demote', 'disk demote', 'web stop', 'disk stop']);
+  t.deepEqual(scriptsAt(false), []);
+});
+
+test('M8: a failed stop does not hold up the shutdown of a host in maintenance', (t) => {
+  const trial = Trial.master(WEB);
+  trial.assign({ target: 'master', maintenance: { on: true, change: 1 } });
+  trial.feed({ kind: 'stop', endsHost: true });
+  for (let round = 0; round < 10; round += 1) {
+    if (trial.running.size > 0) trial.end('web', 1);
+    else trial.feed({ kind: 'killed', service: 'web' });
+  }
+  t.deepEqual(trial.effects.at(-1), { kind: 'exit', detached: true });
+});

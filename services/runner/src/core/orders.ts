@@ -100,6 +100,7 @@ function hasteOf({ lostLease, supervision }: RunnerParts): Orders['haste'] {
 /** Returns which scripts may start now. */
 function permissionOf({ lostLease, ownLease, shutdown }: RunnerParts): Orders['scripts'] {
   if (shutdown.detached || lostLease.yieldsToDeadman) return 'none';
+  if (shutdown.endsHost) return 'all';
   if (ownLease.record.maintenance.on) return 'demotions';
   // M6: until a leader is heard, this runner cannot know whether maintenance is on. Only a shutdown does not wait for
   // one.

@@ -13,6 +13,8 @@ export const TAKEDOWN_MAX: Duration = 360_000;
 
 export class Shutdown {
   begun = false;
+  /** M8: whether the whole host is shutting down. systemd would then kill the services that are left running. */
+  endsHost = false;
   /** Whether the daemon ends at once, and leaves the services to the next process. */
   detached = false;
   /** The longest wait for permission to release the role. */

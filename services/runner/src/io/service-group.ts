@@ -31,6 +31,7 @@ import { createElectorLink, hostAddress } from './elector-link.ts';
 import type { GroupLoads } from './group-loads.ts';
 import { servicesInHandBack } from './hand-back-notes.ts';
 import { HostResources } from './host-resources.ts';
+import { isHostShuttingDown } from './host-shutdown.ts';
 import { InstallationWatch } from './installation/installation-watch.ts';
 import { ManifestExchange } from './installation/manifest-exchange.ts';
 import { stateDiskWarning } from './lost-lease/deadman.ts';
@@ -292,6 +293,12 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   await deadmanLink.deadman.open();
   scripts.adopt(runsOf(record));
 
+  /** M8: in maintenance the services stay as they are, unless the host is shutting down. */
+  async function stop(): Promise<void> {
+    const endsHost = core.maintenance && (await isHostShuttingDown());
+    await trials.whenOver(() => feed({ kind: 'stop', endsHost }));
+  }
+
   async function end(detached: boolean): Promise<void> {
     await Promise.all(links.map((link) => link.stop(LAST_REPORT_TIMEOUT)));
     loop.stop();
@@ -333,8 +340,8 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       differs = changed.runner.differs;
       feed({ kind: 'options', options: changeableOf(changed, group) });
     },
-    /** Takes the services down, and ends. The second call kills them. In maintenance they stay as they are. */
-    stop: () => void trials.whenOver(() => feed({ kind: 'stop' })),
+    /** Takes the services down, and ends. The second call kills them. */
+    stop: () => void stop().catch(onFault),
     /** M17: frees the resources of its services, after the end of a group whose directory is gone. */
     leave: resources.leave,
     /** Leaves the services to the next koi-runner, and ends. */

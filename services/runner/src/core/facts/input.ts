@@ -165,7 +165,7 @@ export type Input =
   /** The daemon's event loop has stalled for the time `away`. */
   | { readonly kind: 'late'; readonly away: Duration }
   | { readonly kind: 'options'; readonly options: ChangeableOptions }
-  /** A clean stop: demote, stop, then `exit`. */
-  | { readonly kind: 'stop' }
+  /** A clean stop: demote, stop, then `exit`. `endsHost`: the host is shutting down, so maintenance is no exception. */
+  | { readonly kind: 'stop'; readonly endsHost?: boolean }
   /** M6: leave everything as it is, for the next process, then `exit`. */
   | { readonly kind: 'detach' };
