@@ -19,6 +19,7 @@ import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
+import { HostDatabases } from './core/service/host-databases.ts';
 import { HostServices } from './core/service/host-services.ts';
 import { connectToElectors } from './io/elector-connections.ts';
 import { GroupLoads } from './io/group-loads.ts';
@@ -93,6 +94,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     linkFaults: () => linkTrials?.faults,
     loads: new GroupLoads(),
     hostServices: new HostServices(),
+    hostDatabases: new HostDatabases(config.timing),
   };
   const groups = manageServiceGroups(shared);
   const review = () => void groups.review().catch(onFault);

@@ -35,6 +35,7 @@ export class InputRouter {
     'used-elsewhere': ({ services }, now) => {
       if (this.#parts.supervision.admission.noteUsedElsewhere(services)) this.#parts.roundAt = now;
     },
+    'other-databases': ({ databases }, now) => this.#parts.checks.onOtherDatabases(databases, now),
     'folder-failed': ({ reason }, now) => {
       this.#parts.say('error', `the services directory cannot be read: ${reason}`);
       this.#parts.supervision.demandStatus(now);

@@ -24,6 +24,7 @@ import type { Input } from '../core/facts/input.ts';
 import type { ChangeableOptions } from '../core/facts/options.ts';
 import type { RunnerRecord } from '../core/facts/record.ts';
 import { Runner } from '../core/runner.ts';
+import type { HostDatabases } from '../core/service/host-databases.ts';
 import type { HostServices } from '../core/service/host-services.ts';
 import { ClientKeeper } from './clients/client-keeper.ts';
 import { ClientWaker } from './clients/client-waker.ts';
@@ -65,6 +66,7 @@ export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'w
   readonly connections: ReadonlyMap<string, SharedConnection>;
   readonly loads: GroupLoads;
   readonly hostServices: HostServices;
+  readonly hostDatabases: HostDatabases;
   readonly onLag?: LagWatch;
   /** Called when the services directory was read, because there may be new groups. */
   readonly onFolder?: () => void;
@@ -252,6 +254,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       const { bulletin, told } = core.ownLease;
       resources.noteBulletin(bulletin);
       installations.noteMaster(told?.master);
+      options.hostDatabases.note(feed, core.databases);
     },
     run: (order) => scripts.run(order),
     'cut-short': ({ run }) => scripts.cutShort(run),
@@ -304,6 +307,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     loop.stop();
     hasEnded = true;
     options.loads.set(feed, []);
+    options.hostDatabases.leave(feed);
     clients.close();
     installations.close();
     if (detached) {

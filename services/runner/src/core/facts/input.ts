@@ -115,6 +115,14 @@ export interface PastFailure {
   readonly installation?: string | undefined;
 }
 
+/** K2: the databases of this host's other groups, on whichever hosts their masters are. */
+export interface OtherDatabases {
+  /** Whether one of them is known not to serve its clients. */
+  readonly areAway: boolean;
+  /** How long it may take until this host learns that one of them has failed. */
+  readonly noticeTime: Duration;
+}
+
 export type Input =
   /** A deadline has passed. */
   | { readonly kind: 'time' }
@@ -124,6 +132,8 @@ export type Input =
   | { readonly kind: 'other-groups'; readonly loads: readonly number[] }
   /** M16: the services that the other groups of this host have not stopped. */
   | { readonly kind: 'used-elsewhere'; readonly services: readonly string[] }
+  /** K2: the databases of this host's other groups have changed, or have a new master. Undefined: there are none. */
+  | { readonly kind: 'other-databases'; readonly databases: OtherDatabases | undefined }
   | { readonly kind: 'folder-failed'; readonly reason: string }
   /** `address`: this host's own address on the stream. */
   | {

@@ -2,6 +2,7 @@
 import test from 'ava';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { begun, definition, reports, Trial } from '../runner-core.fixture.ts';
+import { HostDatabases } from './host-databases.ts';
 
 const CHECK = { url: 'http://localhost/' };
 const DATABASE: ServiceDefinition = { ...definition('db', 10), inSuspension: 'frozen' };
@@ -163,6 +164,42 @@ test('K2: a failure does not count while the database is silent, or does not ser
   });
   answer(trial, '500', 130, 'db');
   t.false(hasStopped(trial));
+});
+
+/** Returns a serving application, and a function that sets the master of another group with a database. */
+function besideDatabaseGroup() {
+  const [trial, other] = [serving(), Trial.standby(definition('db'))];
+  other.feed({ kind: 'status-wanted', service: 'db' });
+  const end = { kind: 'exited', code: 91 } as const;
+  other.feed({ kind: 'script-ended', run: other.script('db').run, end, reported: { data: '1' } });
+  const host = new HostDatabases({ masterLease: 1_600, demoteGrace: 1_000 });
+  const feed = other.feed.bind(other);
+  host.note((input) => trial.feed(input), trial.runner.databases);
+  const setMaster = (master: string | undefined, release: number) => {
+    other.assign({ master, release });
+    host.note(feed, other.runner.databases);
+  };
+  setMaster('b', 0);
+  answer(trial, '', 3);
+  return { trial, setMaster };
+}
+
+test('K2: a failure does not count while the database of another group is away, even if that shows late', (t) => {
+  const { trial, setMaster } = besideDatabaseGroup();
+  answer(trial, '500', 4);
+  setMaster(undefined, 0);
+  answer(trial, '500', 300);
+  setMaster('c', 1);
+  answer(trial, '500', 100);
+  t.false(hasStopped(trial));
+  answer(trial, '500', 30);
+  t.true(hasStopped(trial));
+});
+
+test('K2: next to a working database of another group, a failure counts after a few seconds', (t) => {
+  const { trial } = besideDatabaseGroup();
+  answer(trial, '500', 9);
+  t.true(hasStopped(trial));
 });
 
 test('K2: a restart by hand gets the time of a start, but only once', (t) => {

@@ -8,7 +8,7 @@ import type { Member } from '@koi/lib/protocol/bulletin';
 import type { PromotionTime } from '@koi/lib/protocol/report';
 import { CHECKS_MAX } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
-import type { CheckResult, PastFailure } from '../facts/input.ts';
+import type { CheckResult, OtherDatabases, PastFailure } from '../facts/input.ts';
 import { checkTimesOf, isTimeoutSet, type RunnerOptions } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
@@ -41,6 +41,7 @@ export class ApplicationChecks {
   #run = 0;
   /** Whether checks may run: not in maintenance, and not before the first leader is heard. */
   #mayRun = false;
+  #otherDatabases: OtherDatabases | undefined;
 
   constructor(supervision: Supervised, options: RunnerOptions, emit: (effect: Effect) => void) {
     this.#supervision = supervision;
@@ -75,7 +76,7 @@ export class ApplicationChecks {
   #findExcuse(service: Service, hasPaused: boolean, now: Instant): void {
     const { check } = service;
     const isStarting = (one: Service) => !one.isServing && !one.removed;
-    if (hasPaused || this.#foundationsOf(service).some(isAway)) check.excuse(now);
+    if (hasPaused || this.#lacksFoundation(service)) check.excuse(now);
     else if (this.#supervision.services.some(isStarting)) allowStart(service, now);
   }
 
@@ -87,6 +88,19 @@ export class ApplicationChecks {
     const { services } = this.#supervision;
     if (!services.some((one) => one.name === name && isApplication(one))) return;
     for (const service of services) if (service.check.role === 'master') allowStart(service, now);
+  }
+
+  /** Handles a change in the databases of other groups. Applications get the time of a start to connect again. */
+  onOtherDatabases(databases: OtherDatabases | undefined, now: Instant): void {
+    this.#otherDatabases = databases;
+    if (databases === undefined) return;
+    for (const service of this.#supervision.services)
+      if (service.check.role === 'master') allowStart(service, now);
+  }
+
+  /** Whether something is away that this service may need, in its own group or in another one. */
+  #lacksFoundation(service: Service): boolean {
+    return this.#otherDatabases?.areAway === true || this.#foundationsOf(service).some(isAway);
   }
 
   /** Returns the databases, addresses and proxies that are not promoted later than this service. */
@@ -189,7 +203,7 @@ export class ApplicationChecks {
    */
   #rememberFailure(service: Service, since: Instant, now: Instant): void {
     const { check } = service;
-    const isExplained = check.isTemporary || this.#foundationsOf(service).some(isAway);
+    const isExplained = check.isTemporary || this.#lacksFoundation(service);
     check.failingSince = isExplained ? NEVER : Math.min(check.failingSince, since);
     if (check.problem && now - check.failingSince >= REMEMBERED_AFTER) check.rememberFailure(now);
   }
@@ -296,7 +310,9 @@ export class ApplicationChecks {
       const { check, state, running, name } = service;
       if (!check.hasFailed || state !== 'promoted' || running !== undefined) continue;
       check.hasFailed = false;
-      if (this.#foundationsOf(service).some(isAway)) continue;
+      if (this.#lacksFoundation(service)) continue;
+      // A database on another host may have failed, although this host has not learned of that yet.
+      if (now < check.suspectedAt + (this.#otherDatabases?.noticeTime ?? 0)) continue;
       const advice = adviceOn(check);
       check.hasOverrun ||= check.stage === 'starting';
       check.stage = 'in-force';
@@ -349,7 +365,7 @@ function allowStart({ check }: Service, now: Instant): void {
 }
 
 /** Whether a database, address or proxy does not serve clients now. */
-function isAway({ state, health }: Service): boolean {
+export function isAway({ state, health }: Service): boolean {
   const failed = health
     .notPassed(CHECKS_MAX)
     .filter((one) => one.result === 'failed' && !one.untried);
