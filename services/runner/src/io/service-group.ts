@@ -29,6 +29,7 @@ import type { HostServices } from '../core/service/host-services.ts';
 import { ClientKeeper } from './clients/client-keeper.ts';
 import { ClientWaker } from './clients/client-waker.ts';
 import { createElectorLink, hostAddress } from './elector-link.ts';
+import { FrozenVolumes } from './frozen-volumes.ts';
 import type { GroupLoads } from './group-loads.ts';
 import { servicesInHandBack } from './hand-back-notes.ts';
 import { HostResources } from './host-resources.ts';
@@ -231,6 +232,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     options.onFolder?.();
     if (group === undefined) handingBack = await servicesInHandBack(config, servicesDirectory);
   };
+  const frozenVolumes = new FrozenVolumes(clock, alarms);
   const ended = Promise.withResolvers<{ readonly detached: boolean }>();
   let lastReport: Report | undefined;
   let scriptTimes: readonly ScriptTimes[] = [];
@@ -273,6 +275,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       options.hostServices.note(group, effect.record);
       resources.noteRecord(effect.record);
       track.noteRecord(effect.record);
+      frozenVolumes.noteRecord(effect.record);
     },
     lease: (update) => deadmanLink.lease(update),
     'claim-demotion': ({ epoch, force }) => deadmanLink.claim(epoch, force),
