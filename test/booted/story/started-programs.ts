@@ -2,6 +2,7 @@
 // The tests check each effect, because the daemons continue if a unit forbids what such a program does.
 // test/static/tidy/tidy.test.ts requires that this file names each module of the daemons that starts a program.
 // Containers have no device for lost-lease/watchdog.ts, so test/kernel runs that one.
+// No booted test has a mirrored volume, so none runs the fsfreeze of io/frozen-volumes.ts.
 // base/files.ts starts `sync` only for agents and koi-setup, never for a daemon.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,7 +40,7 @@ const SERVICES = `set -e
 ${script('services/probe/start', START)}
 ${script('services/probe/promote', 'rm -f /run/probe.raised /run/probe.fenced')}
 ${script('services/probe/demote', DEMOTE)}
-${script('services/probe/stop', HANG)}
+${script('services/probe/stop', `touch /var/lib/probe.stopped; ${HANG}`)}
 ${script('fence', 'echo "$KOI_REASON" >/run/probe.fenced; rm /run/probe.stuck')}
 echo 'runner: { fence: /etc/koi/fence }' >>/etc/koi/koi.yaml
 mkdir /etc/koi/services/address
@@ -216,6 +217,18 @@ here('koi-deadman raises the priority and calls the fence hook too', async (t) =
   t.regex(await guest.untilSucceeds('grep . /run/probe.fenced', 500), /^not gone .*probe/);
   t.is(await guest.type('cat /run/probe.raised'), 'RR 2\n', 'that of a busy koi-runner');
   await guest.type(`kill -CONT ${mainProcess('koi-runner')}`);
+  await recovers(t);
+});
+
+// io/host-shutdown.ts
+here('a host that shuts down in maintenance stops its services', async (t) => {
+  const { master } = await cluster.untilSettled();
+  const standby = master === 'b' ? 'c' : 'b';
+  await type(standby, 'rm -f /var/lib/probe.stopped && koi-admin maintenance on --wait');
+  await cluster.shutDown(standby);
+  await cluster.switchOn(standby);
+  t.is((await cluster.guest(standby).attempt('rm /var/lib/probe.stopped')).code, 0);
+  await type(master, 'koi-admin maintenance off');
   await recovers(t);
 });
 
