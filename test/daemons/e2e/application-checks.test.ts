@@ -50,3 +50,29 @@ test('K2, K3: a broken standby is BLOCKED, a bad deployment is DOWN, and the mas
   await shows(/^BLOCKED/);
   t.is((await cluster.untilSettled()).master, master);
 });
+
+test('K2, K7: after a switchover, a new master waits only as long as the old one has needed', async (t) => {
+  t.timeout(100_000);
+  const addServices = (_host: string, services: string) => {
+    const directory = join(services, '30-shop');
+    mkdirSync(directory, { recursive: true });
+    const text = 'status: { master: [cat, ./settings] }\nfailed: { restarts: 1 }';
+    writeFileSync(join(directory, 'koi-service.yaml'), text);
+    writeFileSync(join(directory, 'settings'), '');
+    writeExecutable(join(directory, 'promote'), '#!/bin/sh\n');
+  };
+  const times = { preset: 'patient', status: 1_000 } as const;
+  const cluster = await TestCluster.start({ hosts: ['a', 'b'], web: false, times, addServices });
+  t.teardown(() => cluster.close());
+  const { master, leader } = await cluster.untilSettled();
+  const [standby = ''] = cluster.others(master);
+  const admin = (...words: readonly string[]) =>
+    koiAdmin([...words, '--elector', `unix:${cluster.socket(leader, 'elector')}`]);
+
+  rmSync(join(cluster.servicesOf(standby), '30-shop/settings'));
+  const since = performance.now();
+  await admin('promote', standby, '--no-wait');
+  const isGivenUp = async () => /raise promote.timeout/.test((await admin('failures')).out);
+  await until(isGivenUp, { every: 1_000, limit: 60_000 });
+  t.true(performance.now() - since >= 20_000);
+});

@@ -9,7 +9,7 @@ import type { PromotionTime } from '@koi/lib/protocol/report';
 import { CHECKS_MAX } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { CheckResult, OtherDatabases, PastFailure } from '../facts/input.ts';
-import { checkTimesOf, isTimeoutSet, type RunnerOptions } from '../facts/options.ts';
+import { checkTimesOf, isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
 import { withLastLine } from './script-outcome.ts';
@@ -190,11 +190,14 @@ export class ApplicationChecks {
     for (const one of [service, ...this.#foundationsOf(service)]) one.status.due = true;
   }
 
-  /** Returns how long a service may take to start, until its check passes. */
+  /** Returns how long a service may take to start, until its check passes. It is never below a set timeout. */
   #startTimeOf(service: Service): Duration {
-    const { start } = checkTimesOf(service.definition, this.#options);
-    if (isTimeoutSet('promote', service.definition, this.#options)) return start;
-    return Math.min(start, shortWaitOf(service, this.plannedTimes) ?? start);
+    const { definition } = service;
+    const { start } = checkTimesOf(definition, this.#options);
+    const short = shortWaitOf(service, this.plannedTimes) ?? start;
+    const isSet = isTimeoutSet('promote', definition, this.#options);
+    const least = isSet ? timeoutOf('promote', definition, this.#options) : 0;
+    return Math.min(start, Math.max(short, least));
   }
 
   /**
