@@ -122,9 +122,9 @@ export class TrackRecordKeeper {
   }
 
   /** Notes the services in the runner's record, and their times. They are stored with the next report. */
-  noteRecord({ services }: Pick<RunnerRecord, 'services'>): void {
-    // Before the services directory is read, the record has no services.
-    if (services.length === 0) return;
+  noteRecord({ services, lease }: RunnerRecord): void {
+    // The record lacks services until their directory is read, and some of them until a leader is heard (M17).
+    if (services.length === 0 || lease.told === undefined) return;
     const times = services.flatMap(({ definition, promotionTimes = [], takedownTimes }) =>
       promotionTimes.length === 0 && takedownTimes === undefined
         ? []
