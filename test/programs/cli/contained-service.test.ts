@@ -1,7 +1,9 @@
 // Tests what koi-admin says about a service that is restarted in place, after a failure or on request.
+
 import { VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, Prevents, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { outageWarning } from '@koi/lib/protocol/outage-warning';
 import anyTest, { type ExecutionContext } from 'ava';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin } from './koi-admin.ts';
@@ -19,7 +21,12 @@ const CHECK = {
 };
 const DOWN = { ...SHOP, state: ServiceState.STOPPED, restarts: 4n, checks: [CHECK] };
 const OUTAGE = 'shop on a fails the check keeps-running: it crashes';
-const VERDICT = { state: VerdictState.DOWN, reason: OUTAGE, outages: [OUTAGE] };
+const VERDICT = {
+  state: VerdictState.DOWN,
+  reason: OUTAGE,
+  outages: [OUTAGE],
+  findings: [{ details: [OUTAGE] }],
+};
 
 function groupWith(shop: object, state: RunnerState = RunnerState.MASTER) {
   return { master: 'a', epoch: 2n, runners: [{ name: 'a', state, services: [shop] }] };
@@ -36,7 +43,7 @@ async function ask(t: ExecutionContext, part: object, ...words: readonly string[
 }
 
 test('F4: --check names the outage, and then what blocks a failover', async (t) => {
-  const trouble = { blocked: ['b is away'], warnings: [OUTAGE], ...judged(VERDICT) };
+  const trouble = { blocked: ['b is away'], warnings: [outageWarning(OUTAGE)], ...judged(VERDICT) };
   t.like(await ask(t, { ...groupWith(DOWN), ...trouble }, 'get-cluster', '--check'), {
     exit: 1,
     out: `DOWN: ${OUTAGE}; a failover is blocked: b is away\n`,
@@ -142,6 +149,7 @@ test('BLOCKED says what it means, then the cause and its remedy, and each furthe
     meaning: 'OUTAGE, nobody is serving',
     reasons: ['nobody is master: db waits for a', 'b is slow'],
     remedy: 'start a',
+    findings: [{ code: 'no-master' }],
   };
   const cluster = { master: '', waiting: 'db waits for a', verdict, ungroupedVerdict: verdict };
   const parts = [

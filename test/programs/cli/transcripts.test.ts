@@ -14,7 +14,7 @@ for (const name of transcriptNames()) {
 
 test('every command and alias is in a transcript', (t) => {
   const given = commandsGiven();
-  const withOwnTests = ['completion', 'is-master'];
+  const withOwnTests = ['completion', 'drill', 'is-master'];
   for (const name of COMMANDS.flatMap(namesOf).filter((one) => !withOwnTests.includes(one))) {
     t.true(
       given.some((line) => `${line} `.startsWith(`${name} `)),

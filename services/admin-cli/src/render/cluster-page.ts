@@ -1,7 +1,12 @@
 // Shows a cluster in text output: leader, master, electors, runners and their services, and whether a failover would
 // succeed. Groups of services are shown like clusters of their own.
 
-import { type Cluster, type Restart, RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import {
+  type Cluster,
+  type Reason,
+  type Restart,
+  RestartStep,
+} from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Runner } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { verdictIn, wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { line, type Page, type Span, span, tree } from '@koi/lib/terminal/page';
@@ -23,7 +28,10 @@ export function clusterPage(cluster: Cluster, elector: string, wide: boolean): P
 export function clusterBlocks(cluster: Cluster, detail: Detail): Page {
   const live = detail === 'live';
   const { leader, term, electors, runners, groups, restart } = cluster;
-  const runnerTree = (list: readonly Runner[]) => tree(list.map((one) => runnerRow(one, detail)));
+  const runnerTree = (list: readonly Runner[], group: string) => {
+    const told = detail === 'brief' ? verdictIn(cluster, group).findings : [];
+    return tree(list.map((one) => runnerRow(withoutTold(one, told), detail)));
+  };
   return [
     worseGroupLine(wholeVerdictIn(cluster), verdictIn(cluster, '')),
     line('leader: ', leader === '' ? span('nobody', 'bad') : `${leader} (term ${term})`),
@@ -33,13 +41,26 @@ export function clusterBlocks(cluster: Cluster, detail: Detail): Page {
     ...masterBlocks(cluster, '', live),
     ...electorLines(electors, detail),
     span('runners', 'heading'),
-    runners.length > 0 ? runnerTree(runners) : warning('└─ none has reported yet'),
+    runners.length > 0 ? runnerTree(runners, '') : warning('└─ none has reported yet'),
     ...groups.flatMap(({ name, runners: own }) => [
       span(`group ${name}`, 'heading'),
       ...masterBlocks(cluster, name, live),
-      runnerTree(own),
+      runnerTree(own, name),
     ]),
   ];
+}
+
+/** Returns a runner without the errors that the verdict has just shown. */
+function withoutTold(runner: Runner, findings: readonly Reason[]): Runner {
+  const services = runner.services.map((service) => {
+    const told = findings.filter((one) => one.host === runner.name && one.service === service.name);
+    const checks = service.checks.map((check) =>
+      told.some((one) => one.check === check.name) ? { ...check, text: 'see above' } : check,
+    );
+    const isFailureTold = told.some(({ code }) => code === 'service-failed');
+    return { ...service, checks, ...(isFailureTold && { failure: '' }) };
+  });
+  return { ...runner, services };
 }
 
 /** The master of the cluster or of a group of services, and whether another one could take over. */

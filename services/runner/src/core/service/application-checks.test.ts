@@ -86,9 +86,13 @@ test('K2: a planned switchover waits for five times the usual time, within limit
   t.deepEqual([2_000, 10_000, 60_000].map(waitAfter), [20, 50, 120]);
 });
 
-test('K2: the full time applies to a set timeout, an optional service, and another version', (t) => {
+test('K2: an optional service gets the short wait only at its first attempt', (t) => {
+  const trial = switchedTo({ ...APP, onFailure: { failover: false } });
+  t.deepEqual([secondsUntilStop(trial), secondsUntilStop(trial)].map(inTens), [20, 120]);
+});
+
+test('K2: the full time applies to a set timeout, and to another version', (t) => {
   t.is(inTens(secondsUntilStop(switchedTo({ ...APP, timeouts: { promote: 60_000 } }))), 60);
-  t.is(inTens(secondsUntilStop(switchedTo({ ...APP, onFailure: { failover: false } }))), 120);
   const upgraded = switchedTo(APP);
   const checks = { master: [], standby: [], surveyedAt: 0, differsFromPredecessor: true } as const;
   upgraded.feed({ kind: 'compared', service: 'app', checks });

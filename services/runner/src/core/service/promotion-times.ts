@@ -29,13 +29,13 @@ export function shortWaitOf(
 ): Duration | undefined {
   const { name, check, restarts, comparison, promotionTimes } = service;
   if (check.stage !== 'starting' || check.promotingSince === undefined) return undefined;
-  // An optional service is restarted for ever, so it would never come up if it needed more time.
-  if (service.isOptional) return undefined;
   // It says that it is updating itself, or it may be a newer version than the one that was measured.
   if (check.isTemporary || comparison.differsFromPredecessor) return undefined;
   const sent = planned.filter((one) => one.service === name).map(({ longest }) => longest);
   const isPlanned = restarts.stage === 'none' && sent.length > 0 && !check.hasOverrun;
+  // An optional service is restarted for ever, so it would never come up if it needed more time.
+  const isRestart = restarts.stage === 'failed' && !service.isOptional;
   const times = [...promotionTimes, ...sent];
-  if (times.length === 0 || !(isPlanned || restarts.stage === 'failed')) return undefined;
+  if (times.length === 0 || !(isPlanned || isRestart)) return undefined;
   return Math.max(SHORT_WAIT_MIN, MARGIN * Math.max(...times));
 }
