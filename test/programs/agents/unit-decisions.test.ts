@@ -73,8 +73,8 @@ asRoot(
       symlinkSync('/opt/job.service', join(etc, `system/${unit}.wants/job.service`));
     }
     mkdirSync(saved);
-    manage('web.service', '');
-    manage('base.service', '# It runs on every host.\n');
+    manage('web.service', '# It runs only on the master.\n');
+    manage('base.service', '');
     const linksAfter = (verb: string) => {
       const script = `mount --bind ${etc} /etc/systemd && mount --bind ${saved} /var/lib &&
       mount -t tmpfs none /run && cp -r ${run} /run/systemd &&
@@ -87,7 +87,7 @@ asRoot(
         .map((one) => one.split('.')[0]);
     };
     t.deepEqual(linksAfter('disable'), ['stopped', 'web']);
-    manage('later.service', '');
+    manage('later.service', '# It runs only on the master.\n');
     t.deepEqual(linksAfter('relink'), ['later', 'stopped', 'web']);
     t.is(linksAfter('restore').length, 5);
   },

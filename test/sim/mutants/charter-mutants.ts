@@ -180,8 +180,8 @@ export const CHARTER_MUTANTS: readonly Mutant[] = [
     rule: '2',
     edits: [
       verdicts(
-        'return change({ manual: true, target: undefined }, charter',
-        'return change({ manual: true, target: undefined, master: undefined }, charter',
+        '{ manual: true, target: undefined,',
+        '{ manual: true, master: undefined, target: undefined,',
       ),
     ],
     story: 'demote-frees-nobody',

@@ -68,7 +68,7 @@ export const SWITCHOVER_MUTANTS: readonly Mutant[] = [
     rule: 'M19',
     edits: [trial('forced: false, returnTo: undefined', 'forced: false, returnTo: master')],
     story: 'a-switchover-goes-back-only-once',
-    promise: { mustHold: 'at most 3 epochs' },
+    promise: 'only a switchover is undone, and only once',
   },
   {
     name: 'the trial of a new master never ends',
