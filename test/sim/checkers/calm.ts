@@ -1,5 +1,6 @@
 // Checks that nothing changes while no fault is active: the leader, the master and its epoch stay, no script promotes
 // or demotes a service, and the daemons send no more messages than their heartbeats need.
+import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import type { Message } from '../../../services/elector/src/core/facts/message.ts';
 import type { Action } from '../../../services/runner/src/core/facts/service-definition.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -104,8 +105,11 @@ export class CalmChecker implements Observer {
     if (this.#said !== undefined) this.#count(runner, name);
   }
 
-  scriptBegins({ name }: SimRunner, service: string, action: Action): void {
+  scriptBegins({ name, core }: SimRunner, service: string, action: Action): void {
     if (this.#said === undefined || (action !== 'promote' && action !== 'demote')) return;
+    // L2: a standby repeats a failed demotion with its next round of statuses, which may be long after the storm.
+    const { checks = [] } = core?.services.find((one) => one.name === service) ?? {};
+    if (action === 'demote' && checks.some((check) => check.name === DOWN_CHECK)) return;
     this.#sim.violate('in calm the master stays', `${name} runs ${action} of ${service}`);
   }
 }

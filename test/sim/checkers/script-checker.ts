@@ -113,6 +113,8 @@ export class ScriptChecker implements Observer {
       this.#reached.set(key, 'started');
     }
     if (action === 'stop') this.#reached.set(key, 'down');
+    // F3: the status has found that an administrator has started it.
+    if (action === 'status' && up && promoted) this.#reached.set(key, 'promoted');
     // A database that waits for data counts as started without a start.
     const isWaiting = action === 'status' && up && !promoted && runner.scripts.hasAgent(service);
     if (isWaiting) this.#reached.set(key, 'started');
