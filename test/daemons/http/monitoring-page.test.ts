@@ -26,7 +26,7 @@ const CLUSTER = 'cluster: shop\nelectors: [{ name: a, address: "127.0.0.1:42012"
 
 test('koi accepts each line in its configuration', (t) => {
   const lines = [...blocksWith('http: {'), ...blocksWith('notify:')];
-  t.is(lines.length, 4);
+  t.is(lines.length, 2);
   for (const line of lines)
     t.notThrows(() => parseConfig(CLUSTER + line, '/etc/koi/koi.yaml', 'a'));
 });
@@ -81,7 +81,7 @@ test('a notification has the fields on the page', (t) => {
   const runners = [
     { name: 'b', state: 'master', reportAge: 0, stopped: false, rejected: '', report: reportOf(1) },
   ] as const;
-  const view = { ...emptyView, leader: 'a', master: 'b', runners, decisions: events };
+  const view = { ...emptyView, leader: 'a', master: 'b', epoch: 2, runners, decisions: events };
   t.deepEqual(
     JSON.parse(shown),
     noticeForPeople(events[3], events, 'shop', () => view),

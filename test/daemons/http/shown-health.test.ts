@@ -30,7 +30,7 @@ withPromtool('promtool accepts their metrics', async (t) => {
 const withBrowser = skipIfMissing(test.serial, missingProgram('chromium'));
 
 withBrowser(
-  'the page shows them as text, and a remedy stays selected while its age changes',
+  'the page shows them as text, and a check stays selected while its age changes',
   async (t) => {
     t.timeout(90_000);
     const { master, standby, other } = await reporting.makeTrouble();
@@ -45,10 +45,10 @@ withBrowser(
       await page.innerText('#failover'),
       '! BLOCKED: koi would attempt a failover, but its success is in doubt.',
     );
-    t.true((await page.innerText('#reasons')).endsWith(`fails the check disk: ${REMEDY}`));
+    t.true((await page.innerText('#reasons')).includes(`fails the check disk: ${REMEDY}`));
     t.regex(
       await page.innerText('#hosts p.bad'),
-      /^✗ check disk has failed \(tried \d+\.\d s ago\): remove <img/,
+      /^✗ check disk has failed \(tried \d+\.\d s ago\): see above$/,
     );
     t.is(await page.locator('img').count(), 0);
     await page.evaluate("getSelection().selectAllChildren(document.querySelector('#hosts p.bad'))");
@@ -56,11 +56,11 @@ withBrowser(
     await page.getByText('(tried 10 min ago)').waitFor();
     t.is(
       await page.evaluate('getSelection().toString().trim()'),
-      `✗ check disk has failed (tried 10 min ago): ${REMEDY}`,
+      '✗ check disk has failed (tried 10 min ago): see above',
     );
     reporting.setReports(master, 'koi_tell_check keeps-running failed 10 crashes');
-    await page
-      .getByText(`✗ DOWN: base on ${master} fails the check keeps-running: crashes.`)
-      .waitFor();
+    await page.getByText('✗ DOWN: base is failing.').waitFor();
+    t.is((await page.innerText('body')).match(/crashes/g)?.length, 1, 'the error is shown once');
+    t.regex(await page.innerText('#reasons'), /^Cause: base on .* crashes.*\nRemedy: fix that on /);
   },
 );

@@ -1,9 +1,9 @@
 // Three hosts with koi, a database and two virtual addresses, and a fourth host with HAProxy for the applications.
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addVirtualAddress } from '../../daemons/cluster/agent-folder.ts';
 import { writeAgentService } from '../../programs/agents/agent-service.ts';
-import { CLIENT_HOST } from '../common/database.ts';
+import { CLIENT_HOST, type Servers } from '../common/database.ts';
 import { DatabaseCluster, type DatabaseOptions } from '../common/database-cluster.ts';
 import type { ServedDatabase } from './served-databases.ts';
 
@@ -23,7 +23,17 @@ export class ApplicationSite extends DatabaseCluster {
     database: ServedDatabase,
     more: DatabaseOptions = {},
   ): Promise<ApplicationSite> {
-    const site = new ApplicationSite(database, { http: true, store: false, addServices, ...more });
+    const furnish = (host: string, { files }: Servers) => {
+      const [file, line] = database.listening ?? [];
+      if (file !== undefined) appendFileSync(join(files.folder, host, file), `${line}\n`);
+    };
+    const site = new ApplicationSite(database, {
+      http: true,
+      store: false,
+      addServices,
+      furnish,
+      ...more,
+    });
     try {
       const { master } = await site.start();
       site.#startProxy();

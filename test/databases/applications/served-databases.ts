@@ -17,6 +17,8 @@ export interface ServedDatabase extends Database {
   readonly proxy: string;
   readonly clients: readonly ClientLibrary[];
   readonly longStatement: string;
+  /** A host's file, and the line in it that makes the server listen on addresses that koi does not know. */
+  readonly listening?: readonly [file: string, line: string];
   /** How many clients are in the long statement. */
   countWaiting(ask: (statement: string) => string): number;
 }
@@ -26,6 +28,7 @@ export const SERVED_POSTGRESQL: ServedDatabase = {
   proxy: recommendedProxy('sql'),
   clients: POSTGRESQL_CLIENTS,
   longStatement: 'select pg_sleep(600)',
+  listening: ['configuration/postgresql.conf', "listen_addresses = '*'"],
   countWaiting: (ask) =>
     Number(ask("select count(*) from pg_stat_activity where wait_event = 'PgSleep'")),
 };
@@ -37,6 +40,7 @@ export const SERVED_DATABASES: readonly ServedDatabase[] = [
     proxy: recommendedProxy('sql').replaceAll('5432', '3306'),
     clients: MARIADB_CLIENTS,
     longStatement: 'select sleep(600)',
+    listening: ['my.cnf', '[mysqld]\nbind-address = 0.0.0.0'],
     countWaiting: (ask) =>
       Number(ask("select count(*) from information_schema.processlist where state = 'User sleep'")),
   },

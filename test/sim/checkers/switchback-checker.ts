@@ -31,8 +31,11 @@ export class SwitchbackChecker implements Observer {
 function faultOf({ subject }: Decision, earlier: readonly Decision[]): string | undefined {
   const cause = earlier.findLast(({ rule }) => rule === 'promote' || rule === 'switchback');
   if (cause?.rule === 'switchback') return `the role goes back again, to ${subject}`;
-  const [before, last] = earlier.filter(isChoice).slice(-2);
-  if (before === undefined || last === undefined) return undefined;
-  if (last.rule !== 'target') return `${last.subject} became master by a failover`;
+  const choices = earlier.filter(isChoice);
+  // A master may be elected again during its trial.
+  const index = choices.findLastIndex((choice) => choice.subject !== choices.at(-1)?.subject);
+  const [before, first] = choices.slice(index);
+  if (before === undefined || first === undefined) return undefined;
+  if (first.rule !== 'target') return `${first.subject} became master by a failover`;
   return before.subject === subject ? undefined : `${subject} was not master before`;
 }

@@ -289,11 +289,13 @@ function outagesOf(runner: Runner | undefined): readonly string[] {
 
 /** F4: throws if a host runs without a contained service after a change, so that a script notices the outage. */
 export function requireServices(end: Cluster, host: string): void {
-  const outages = outagesOf(runnerOf(end, host));
+  const runner = runnerOf(end, host);
+  const outages = outagesOf(runner);
   if (outages.length === 0) return;
+  const { name = 'SERVICE' } = (outages.length === 1 && runner?.services.find(outageOf)) || {};
   throw refused(
     outages.join('\n'),
-    `everything else is complete: fix the problem, then run \`koi-admin restart-service SERVICE --host ${host}\``,
+    `everything else is complete: fix the problem, then run \`koi-admin restart-service ${name} --host ${host}\``,
   ).withEffect('complete');
 }
 
@@ -394,5 +396,7 @@ export function activityOf(cluster: Cluster): string {
   const { restart, blocked } = cluster;
   if (restart?.step === RestartStep.BEGIN && blocked.length > 0)
     return `waiting: ${blocked.join('; ')}`;
+  if (restart?.step === RestartStep.SWITCHOVER && cluster.returnTo !== '' && cluster.target === '')
+    return `waiting until the services have run on ${cluster.master} for some seconds`;
   return NO_ACTIVITY;
 }

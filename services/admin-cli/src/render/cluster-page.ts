@@ -8,6 +8,7 @@ import {
   RestartStep,
 } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Runner } from '@koi/gen/koi/cluster/v1/runner_pb';
+import type { Check } from '@koi/gen/koi/cluster/v1/service_pb';
 import { verdictIn, wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { line, type Page, type Span, span, tree } from '@koi/lib/terminal/page';
 import { formatAge, formatTimeToSecond } from './format.ts';
@@ -54,8 +55,10 @@ export function clusterBlocks(cluster: Cluster, detail: Detail): Page {
 function withoutTold(runner: Runner, findings: readonly Reason[]): Runner {
   const services = runner.services.map((service) => {
     const told = findings.filter((one) => one.host === runner.name && one.service === service.name);
+    const isTold = ({ text }: Check) =>
+      text !== '' && told.some(({ details }) => details.join().includes(text));
     const checks = service.checks.map((check) =>
-      told.some((one) => one.check === check.name) ? { ...check, text: 'see above' } : check,
+      isTold(check) ? { ...check, text: 'see above' } : check,
     );
     const isFailureTold = told.some(({ code }) => code === 'service-failed');
     return { ...service, checks, ...(isFailureTold && { failure: '' }) };

@@ -165,10 +165,12 @@ function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): reado
         : (voters.find((one) => one.destination === '') ??
           voters.find((one) => one !== host) ??
           host);
-    steps.push(allReady(seen, viewer, host.name));
+    const wait = () => allReady(seen, viewer, host.name, rolesOf(host).length > 0);
+    steps.push(wait());
     for (const group of rolesOf(host)) {
       const target = successorIn(group) ?? group.able.find((name) => name !== group.master);
       if (target === undefined) throw refused(`no other host could take over from ${host.name}`);
+      group.master = target;
       steps.push(
         {
           kind: 'promote',
@@ -177,9 +179,8 @@ function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): reado
           group: group.group,
           title: `makes ${target} master`,
         },
-        allReady(seen, viewer, host.name),
+        wait(),
       );
-      group.master = target;
     }
     left.splice(left.indexOf(host), 1);
     if (host.destination === '') return [...steps, ...rebootThisHost(host, left)];
@@ -193,13 +194,19 @@ function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): reado
   }
 }
 
-function allReady({ members }: Survey, host: Member, rebooting?: string): Step {
+function allReady(
+  { members }: Survey,
+  host: Member,
+  rebooting?: string,
+  isStillMaster = false,
+): Step {
   const names = members.map(({ name }) => name);
   return {
     kind: 'await-all-ready',
     host,
     names,
     rebooting,
+    isStillMaster,
     title: 'waits until all hosts are ready',
   };
 }

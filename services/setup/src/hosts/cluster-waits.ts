@@ -61,8 +61,9 @@ export function whyStillWaiting(
         .filter((name) => !isDispensable(cluster, name))
         .map((name) => whyNotReady(cluster, name))
         .find(Boolean);
-      if (missing === undefined && wait.rebooting) requireRestartable(cluster, wait.rebooting);
-      return missing;
+      if (missing !== undefined || !wait.rebooting) return missing;
+      requireRestartable(cluster, wait.rebooting);
+      return wait.isStillMaster ? undefined : whyNeededAsMaster(cluster, wait.rebooting);
     }
     case 'await-calm':
       requireNoTrouble(cluster, wait.name);
@@ -70,6 +71,19 @@ export function whyStillWaiting(
     case 'await-poolers':
       return whyNoPooler(cluster, wait.names, waited);
   }
+}
+
+/** M19: returns why the role may still go back to a host. Throws if it has the role, contrary to the plan. */
+function whyNeededAsMaster(cluster: Cluster, name: string): string | undefined {
+  const groups = [cluster, ...cluster.groups];
+  const held = groups.find(({ master, target }) => (target || master) === name);
+  if (held !== undefined)
+    throw refused(
+      `${name} is master, so it was not rebooted${held.undone && `: ${held.undone}`}`,
+      'when `koi-admin get-cluster` says READY, run the command again',
+    );
+  const tried = groups.find(({ returnTo }) => returnTo === name);
+  return tried && `the services have not run for long enough on ${tried.master}`;
 }
 
 function whyOldList({ electors, leader }: Cluster, wanted: ElectorList, voters: readonly string[]) {

@@ -147,7 +147,7 @@ export type ClusterWait =
   | On<'await-watchdog', { name: string; device: string | undefined }>
   | On<'await-unneeded', { name: string }>
   /** Fails if a check then forbids the restart of the host `rebooting`. */
-  | On<'await-all-ready', { names: Names; rebooting?: string | undefined }>
+  | On<'await-all-ready', { names: Names; rebooting?: string | undefined; isStillMaster?: boolean }>
   /** Watches the host `name` for a moment, and fails if one of its services fails. */
   | On<'await-calm', { name: string }>
   /** Fails if a pooler does not run on one of these hosts. Its service never fails for that. */

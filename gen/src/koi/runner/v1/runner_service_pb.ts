@@ -949,7 +949,7 @@ export type Assignment = Message<"koi.runner.v1.Assignment"> & {
   onTrial: boolean;
 
   /**
-   * For the new master of a planned switchover, until it serves: the longest times that any host has measured (rule K2).
+   * For a master that is on trial: the longest times that any host has measured (rule K2).
    *
    * @generated from field: repeated koi.cluster.v1.PromotionTime promotion_times = 24;
    */

@@ -36,6 +36,14 @@ export function recordedStage(
   return event && { stage: event.rule === CHANGE.promoted ? CHANGE.master : event.rule, event };
 }
 
+/** Returns what the leader was last recorded to wait for, unless that wait has ended. */
+export function recordedWait(events: readonly Decision[]): string | undefined {
+  const event = events.findLast(({ rule }) =>
+    [CHANGE.waiting, CHANGE.waited, CHANGE.promoted].some((one) => one === rule),
+  );
+  return event?.rule === CHANGE.waiting ? event.text : undefined;
+}
+
 /** Whether the last event about a runner's checks records a failed one. */
 export function isCheckFailureRecorded(events: readonly Decision[], runner: string): boolean {
   const event = last(events, runner, [CHANGE.checkFailed, CHANGE.checksPassed]);

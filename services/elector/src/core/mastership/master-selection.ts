@@ -305,6 +305,8 @@ export class MasterSelection {
     const epoch = this.#nextEpoch(draft);
     const text = describeChoice(why, chosen.name, epoch, choice.reason);
     const isResumed = choice.rule === 'resumed';
+    // M19: a master that has only lost its lease for a moment is still on trial.
+    const isOnTrial = choice.rule === 'target' || isResumed || chosen.name === draft.master;
     this.#assumedLease.elected(epoch, now);
     this.#gone.delete(chosen.name);
     this.#declines.elected(chosen, draft);
@@ -316,7 +318,7 @@ export class MasterSelection {
         epoch,
         promotedIn: isResumed ? promotionEpoch(draft) : undefined,
         target: undefined,
-        returnTo: choice.rule === 'target' ? draft.returnTo : undefined,
+        returnTo: isOnTrial && chosen.name !== draft.returnTo ? draft.returnTo : undefined,
         // M8: a new master is not in maintenance, so it has no end to acknowledge.
         maintenanceAcknowledged: draft.maintenanceChange,
         inSync: isResumed ? setsAfterResumption(draft) : setsAfterElection(chosen.name, input),

@@ -1,6 +1,6 @@
 // Tests which master learns how long the other hosts take to promote their applications (K2).
 import type { Report } from '@koi/lib/protocol/report';
-import { reportOf } from '@koi/lib/protocol/report.fixture';
+import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { LED_AT } from '../elector-core.fixture.ts';
 import { attachAll, HOLDING, led, master, reporting } from './led-cluster.fixture.ts';
@@ -28,12 +28,16 @@ function takenOver(state: 'standby' | 'failed') {
   return driver;
 }
 
-test('K2: the new master of a planned switchover gets the times, until it serves', (t) => {
+test('K2: the new master of a planned switchover gets the times, also for an optional service', (t) => {
   const driver = takenOver('standby');
   t.like(driver.assigned('s'), { target: 'master', promotionTimes: TIMES });
-  const s = { ...HOLDING, ...web('promoted'), epoch: 5, released: 4 };
+  const services = [
+    serviceReportOf('db', { state: 'promoted' }),
+    serviceReportOf('web', { state: 'promoting', contained: true }),
+  ];
+  const s = { ...HOLDING, services, epoch: 5, released: 4 };
   driver.report('s', reportOf(LED_AT + 710, s), LED_AT + 710);
-  t.like(driver.assigned('s'), { target: 'master', promotionTimes: undefined });
+  t.like(driver.assigned('s'), { target: 'master', promotionTimes: TIMES });
 });
 
 test('K2: the new master of a failover does not get them', (t) => {

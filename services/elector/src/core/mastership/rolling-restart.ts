@@ -3,7 +3,7 @@
 
 import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
 import * as plan from '../choice/restart-rules.ts';
-import { hostToReturnTo, undoneSwitchoverReason } from '../choice/switchover-trial.ts';
+import { hostToReturnTo, isOnTrial, undoneSwitchoverReason } from '../choice/switchover-trial.ts';
 import type { Restart } from '../facts/charter.ts';
 import { abandonedSwitchoverReason } from '../timeline/failovers.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
@@ -93,7 +93,8 @@ export class RollingRestart {
 
   /** Stops a host, or first starts a switchover if it is master. Ends the restart if there is an objection. */
   #takeDown(restart: Restart, host: string, scope: plan.Scope, now: Instant): void {
-    if (!scope.every(plan.isSettled)) return;
+    // M19: the last master is needed until the new one has proved itself.
+    if (!scope.every(plan.isSettled) || scope.some(({ charter }) => isOnTrial(charter))) return;
     const isMaster = scope.some(({ charter }) => charter.master === host);
     const isBack = isMaster && restart.step === 'switchover';
     const objection = isBack ? describeStay(host, scope) : plan.objectionToRestart([host], scope);

@@ -120,7 +120,7 @@ export class ChangeWatch {
       this.#recordRelease(told, entry.report, now);
     }
     this.#recordChecks(told, entry, now);
-    const stage = this.#stageOf(entry, now);
+    const stage = this.#stageOf(told, entry, now);
     if (stage === undefined) return;
     const holds = name === charter.master && entry?.report?.epoch === charter.epoch;
     const promotes = stage === CHANGE.master && holds;
@@ -145,14 +145,22 @@ export class ChangeWatch {
   }
 
   /** The runner's state. Undefined while it is changing or not known yet. */
-  #stageOf(entry: RosterEntry | undefined, now: Instant): ChangeRule | undefined {
+  #stageOf(
+    told: RecordedRunner,
+    entry: RosterEntry | undefined,
+    now: Instant,
+  ): ChangeRule | undefined {
     const { roster, startedAt } = this.#dependencies;
     if (!roster.heard(entry, now)) {
       // After a leader's start, runners get some time to report before they are recorded as silent.
       if (entry?.report === undefined)
         return now >= startedAt + roster.heardFor ? CHANGE.notHeard : undefined;
-      // The master's silence may begin a failover. That of another host is news only if it lasts.
-      const isNews = entry.name === this.#charter.master || now - entry.heardAt >= this.#silenceMin;
+      // The master's silence may begin a failover. That of another host is news only if it lasts, and so is that of a
+      // master that is still being promoted, since no event would record its return.
+      const { master, epoch } = this.#charter;
+      const isNews =
+        (entry.name === master && told.promoted === epoch) ||
+        now - entry.heardAt >= this.#silenceMin;
       return isNews ? CHANGE.notHeard : undefined;
     }
     const { state, services } = entry.report;

@@ -23,6 +23,7 @@ import { lastMasterOf, missedServices, unreadyServices } from '../choice/service
 import { slownessOf, takeoverTime } from '../choice/successor-time.ts';
 import { unprovenHosts } from '../choice/unproven-standbys.ts';
 import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
+import { recordedWait } from '../facts/last-recorded.ts';
 import {
   type Cause,
   planned,
@@ -126,7 +127,8 @@ function masterReasons(charter: Charter, source: ViewSource): readonly Reason[] 
   const found: Reason[] = [];
   const waiting = mastership?.waiting;
   if (master === undefined) {
-    const why = waiting === undefined ? '' : `: ${waiting.text}`;
+    const wait = mastership === undefined ? recordedWait(charter.decisions) : waiting?.text;
+    const why = wait === undefined ? '' : `: ${wait}`;
     found.push(
       reasonFrom(
         'not-serving',
@@ -171,7 +173,7 @@ function unacknowledgedReason(
   const confirm = commandFor(charter, `confirm-down ${master}`);
   const remedy = `start koi-runner on ${master}. If that host is switched off, run ${confirm}`;
   return reasonFrom(
-    'no-failover',
+    entry?.report?.promoted === false ? 'not-serving' : 'no-failover',
     unplanned('master-unconfirmed', short, { host: master, remedy }),
     text,
   );

@@ -58,7 +58,8 @@ export function noticeOf(
   const { from, planned, gap } = change;
   const what = planned ? 'switchover' : 'failover';
   const sentence = `${what} from ${from} to ${event.subject}: nobody was master for ${describeLowerBound(gap)}`;
-  return failoverNotice(change, sentence, event, cluster);
+  const text = change.resumed ? headlineOf(change, event.subject) : sentence;
+  return failoverNotice(change, text, event, cluster);
 }
 
 /**
@@ -79,17 +80,22 @@ export function noticeForPeople(
     return { ...told, ...(impact && { impact }), ...verdictFields(present) };
   }
   const change = changeEndedBy(event, events);
-  if (change === undefined || change.planned) return undefined;
-  const { from } = change;
-  // The sentence has no time, since the gap leaves out how long nobody has led.
-  const headline =
-    from === event.subject
-      ? `failover: ${from} lost its role and has regained it`
-      : `failover: ${event.subject} has taken over from ${from}`;
+  if (change === undefined) return undefined;
   const present = view();
   const report = failoversOf(present).find(({ epoch }) => epoch === event.epoch);
+  // The stored report still knows of an order that the timeline may have forgotten.
+  if ((report ?? change).planned) return undefined;
+  const headline = headlineOf(change, event.subject);
   const sentence = report === undefined ? headline : failoverText(headline, report, present);
   return { ...failoverNotice(change, sentence, event, cluster), ...verdictFields(present) };
+}
+
+/** The sentence has no time, since the gap leaves out how long nobody has led. */
+function headlineOf({ from, resumed }: MasterChange, to: string): string {
+  if (resumed)
+    return `interruption: ${from} lost its lease, but has now resumed its suspended primary`;
+  if (from === to) return `failover: ${from} lost its role and has regained it`;
+  return `failover: ${to} has taken over from ${from}`;
 }
 
 function verdictFields(view: ClusterView): Pick<Notice, 'verdict' | 'reasons'> {
@@ -127,9 +133,8 @@ function failoverNotice(
   cluster: string,
 ): Notice {
   const { from, planned, gap, resumed } = change;
-  const pause = `interruption: ${from} lost its lease, but has now resumed its suspended primary`;
   return {
-    ...notice('failover', resumed ? pause : sentence, event, cluster),
+    ...notice('failover', sentence, event, cluster),
     from,
     planned,
     gapSeconds: gap / 1_000,

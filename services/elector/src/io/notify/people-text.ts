@@ -72,10 +72,17 @@ export function topicText(event: Decision, view: ClusterView): string {
 /** Returns the message about a failover whose new master has been promoted. `headline` names the hosts. */
 export function failoverText(headline: string, report: FailoverView, view: ClusterView): string {
   const group = groupIn(view, report.group);
-  const joint = outageStateOf(group).state === 'good' ? 'and' : 'but';
-  return sentences(
-    `${headline}, ${joint} ${describePresent(group)}`,
-    describeData(report),
-    `Cause: ${report.cause}`,
-  );
+  const isUp = outageStateOf(group).state === 'good';
+  const cause = `Cause: ${report.cause}`;
+  // What is said about the data must not be taken for a statement about a later failure.
+  if (group.epoch !== report.epoch || group.master === undefined)
+    return sentences(
+      headline,
+      describeData(report),
+      cause,
+      `That is over, and now ${describePresent(group)}`,
+    );
+  if (report.resumed && isUp) return headline;
+  const joint = isUp ? 'and' : 'but';
+  return sentences(`${headline}, ${joint} ${describePresent(group)}`, describeData(report), cause);
 }
