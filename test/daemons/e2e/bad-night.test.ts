@@ -101,6 +101,7 @@ test.serial(
       ({ runners }) => runners[0]?.rejected === '',
     );
     const textOf = (kind: string) => people.notices.find((one) => one.kind === kind)?.text ?? '';
+    t.regex(textOf('down'), /Remedy: .*fix that on /);
     t.regex(textOf('down'), /This follows a failover from a to .: a has not responded/);
     t.regex(textOf('failover'), /has taken over from a, but the services are DOWN: .*password/);
     t.true(kinds().indexOf('down') < kinds().indexOf('failover'));

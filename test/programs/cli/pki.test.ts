@@ -109,6 +109,7 @@ test('existing files are not overwritten', async (t) => {
   rmSync(home.directory, { recursive: true });
   const installed = await home.pki(INIT);
   t.regex(installed.err, /tls is not empty, and keys are never overwritten/);
+  t.notRegex(installed.err, /mv /, 'a member of a running cluster needs its keys');
   t.deepEqual(readdirSync(home.folder).toSorted(), ['koi.yaml', 'tls']);
   for (const [path, text] of before.filter(([name]) => !name.startsWith('pki')))
     t.is(home.read(path), text);

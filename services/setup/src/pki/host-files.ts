@@ -73,7 +73,9 @@ export function refuseInstalled(folder: string): void {
   if (!existsSync(tls) || readdirSync(tls).length === 0) return;
   throw refused(
     `${tls} is not empty, and keys are never overwritten`,
-    `move it out of the way: mv ${tls} ${tls}.old`,
+    'this host belongs to a cluster already, and a second CA would cut it off from the others',
+    'to get the CA here, copy its directory from another host or from your backup',
+    `only if this host has left that cluster for good, remove ${tls}`,
   );
 }
 

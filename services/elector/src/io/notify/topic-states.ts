@@ -111,7 +111,9 @@ export function outageStateOf(view: ClusterView): TopicState {
       ? 'nobody is master'
       : `the master ${master} is not running its services${awaitedAnswer(holder?.report)}`;
   const isRestart = holder !== undefined && restartsService(holder);
-  return outageState(isMeant || isRestart, `${cause}${waiting && `. koi is waiting: ${waiting}`}`);
+  const outage = `${cause}${waiting && `. koi is waiting: ${waiting}`}`;
+  const isAwaited = awaitedAnswer(holder?.report) !== '';
+  return outageState(isMeant || isRestart, withRemedy(outage, isAwaited ? remedy : undefined));
 }
 
 /**
