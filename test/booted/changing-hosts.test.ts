@@ -251,7 +251,11 @@ here(
     await cluster.typeLines(
       lines.map(({ host, line }) => ({ host: renamed(host), line: renamed(line) })),
     );
-    await type('b', 'koi-setup add-host a --package koi.deb');
+    // The master has got a further line in pg_hba.conf for the pooler.
+    t.regex(
+      (await attempt('b', 'koi-setup add-host a --package koi.deb')).err,
+      /a has joined the cluster, but koi is not READY\n.*Run koi-setup copy-config/,
+    );
     t.deepEqual(await cluster.membership(), before);
     await goesOn(t, SERVERS, since);
   },

@@ -331,10 +331,10 @@ export class GuestCluster {
     });
   }
 
-  /** After a server's start, its checks need a moment to pass again. */
+  /** After a server's start, its checks need a moment to pass again. Most of these clusters have no receiver. */
   async untilReadyWithoutWarning(name: string): Promise<void> {
-    const line =
-      'said=$(koi-admin get-cluster --check); echo "$said"; grep -qx "READY[^;]*" <<<"$said"';
+    const ready = 'READY[^;]*(; warning: nobody is notified [^;]*)?';
+    const line = `said=$(koi-admin get-cluster --check); echo "$said"; grep -Eqx '${ready}' <<<"$said"`;
     await this.guest(name).untilSucceeds(line, LOOK_EVERY_MAX);
   }
 
