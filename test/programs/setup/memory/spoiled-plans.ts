@@ -116,7 +116,7 @@ finds('a service goes live before its agent', /a file of the agent counter is mi
 });
 
 finds('the master reboots without a switchover', /the master a was taken down/, {
-  type: spoiled(reboot, without('promote'), ['a'], {}),
+  type: spoiled(reboot, without('promote', 'await-all-ready'), ['a'], {}),
 });
 
 finds('a host reboots before the last one is in sync', /b,c are away together/, {
