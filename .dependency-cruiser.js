@@ -102,6 +102,7 @@ const DIRECTORY_ORDER = {
     'leaving',
     'restoring',
     'commands',
+    'applying',
   ],
   'test/sim': [
     'simulation',

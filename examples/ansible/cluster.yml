@@ -1,11 +1,12 @@
-# ansible-playbook -i hosts --become -e koi_package=$PWD/koi.deb cluster.yml
+# ansible-playbook -i hosts -e koi_package=$PWD/koi.deb cluster.yml
 # The inventory names the hosts as they reach each other, the preferred leader first:
 #   [koi]
 #   a
 #   b
 #   [koi_witnesses]
 #   c
-# The hosts need Python. roles/koi/defaults/main.yml describes the variables, also those for times and services.
-# A second run upgrades the package, and copies the services again.
+# The login must be root, or have passwordless sudo. roles/koi/defaults/main.yml describes the variables.
+# The role runs `koi-setup apply`, which changes and upgrades one host at a time. So the play needs no `serial`.
 - hosts: koi:koi_witnesses
+  gather_facts: false
   roles: [koi]

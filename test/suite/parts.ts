@@ -184,6 +184,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
     lane('booting', 'test/booted/{ansible-role,other-packages,release,reproducible-package}'),
   ),
   part(
+    'applying',
+    'a cluster in Git, and an upgrade from the last release by apply, on booted hosts',
+    lane('booting', 'test/booted/{applied-upgrade,cluster-in-git}'),
+  ),
+  part(
     'guides',
     "the guides' commands on booted hosts",
     lane('booting', 'test/booted/{application-page,mariadb-page,service-pages,three-commands}'),

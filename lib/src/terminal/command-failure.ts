@@ -10,6 +10,8 @@ export const EXIT = {
   USAGE: 2,
   /** No elector answers, or nobody leads. */
   UNREACHABLE: 3,
+  /** `koi-setup diff` has found a difference. */
+  DIFFERS: 4,
   /** A bug in koi, reported by lib/src/daemon/uncaught-error.ts. */
   FAULT: 70,
   /** Refused for now: the same command may succeed later. It is EX_TEMPFAIL of sysexits.h. */

@@ -7,6 +7,7 @@ import { completionScript } from '@koi/lib/terminal/shell-scripts';
 import type { Run, Terminal } from '@koi/lib/terminal/terminal';
 import { Argument, Option } from 'commander';
 import { registerAddService } from './adding/adding-commands.ts';
+import { registerApply } from './applying/applying-commands.ts';
 import { registerCopyConfig } from './configuration/configuration-commands.ts';
 import { DRY_RUN, REACH, STEPS, USER } from './hosts/setup-options.ts';
 import { registerHandBack } from './leaving/leaving-commands.ts';
@@ -29,6 +30,7 @@ export function describeSetup(terminal: Terminal): KoiCommand {
   addInit(program);
   registerAddService(program);
   addStatus(program);
+  registerApply(program);
   registerCopyConfig(program);
   addHostChanges(program);
   addRoutineCommands(program);
@@ -56,7 +58,8 @@ const EPILOGUE = `Examples:
 Each command runs its checks first, and prints each step before carrying it
 out. If a command fails or is interrupted, run it again to continue.
 
-Exit codes: 0 success, 1 refused or failed, 2 invalid command line.`;
+Exit codes: 0 success, 1 refused or failed, 2 invalid command line.
+The commands status and diff have further codes.`;
 
 function addStatus(program: KoiCommand): void {
   program
@@ -299,6 +302,7 @@ function addHiddenCommands(program: KoiCommand): void {
   hidden('write-electors <elector...>').runs(async () => ({ run: (await config()).writeElectors }));
   hidden('write-without <service...>').runs(async () => ({ run: (await config()).writeWithout }));
   hidden('write-notify <kind>').runs(async () => ({ run: (await config()).writeNotify }));
+  hidden('write-settings').runs(async () => ({ run: (await config()).writeSettings }));
   hidden('write-listen <address>').runs(async () => ({ run: (await config()).writeListen }));
   hidden('write-times <preset> [setting...]')
     .option('--check')
@@ -309,7 +313,7 @@ function addHiddenCommands(program: KoiCommand): void {
   hidden('choose-watchdog [device]').runs(async () => ({ run: (await watchdogs()).choose }));
   hidden('fit-watchdog').runs(async () => ({ run: (await watchdogs()).fit }));
   hidden('try-port <trial>').runs(() => import('./own-host/port-trial.ts'));
-  hidden('pack-services').runs(async () => ({ run: (await trees()).pack }));
+  hidden('pack-services [directory]').runs(async () => ({ run: (await trees()).pack }));
   hidden('receive-services <digest>').runs(async () => ({ run: (await trees()).receive }));
   hidden('list-services <directory>').runs(() => import('./own-host/list-services.ts'));
   hidden('list-passwords [directory] [skipped...]').runs(

@@ -26,7 +26,7 @@ import { leftoverAdvice } from './unit-leftovers.ts';
 
 export interface AddingOptions
   extends SurveyOptions,
-    Pick<ServiceArguments, 'name' | 'group' | 'priority'> {
+    Pick<ServiceArguments, 'name' | 'group' | 'priority' | 'described'> {
   readonly keepConfig?: boolean;
   readonly yes?: boolean;
 }
@@ -225,10 +225,10 @@ function withoutSizes(text: string): string {
  */
 export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
   return async (session, [agent = '', ...words], options) => {
-    const { name, group, priority, keepConfig = false, dryRun } = options;
+    const { name, group, priority, described, keepConfig = false, dryRun } = options;
     // Every user of this machine can read a command line, and a check may contain a secret.
     if (words.some((word) => word.startsWith('status.'))) process.title = 'koi-setup add-service';
-    let wishes = splitByUnit({ agent, words, name, group, priority });
+    let wishes = splitByUnit({ agent, words, name, group, priority, described });
     const interpreter = addingInterpreter(executor, options.timeout);
     const take = (steps: readonly AddingStep[]) => takeSteps(session, interpreter, steps, options);
     const trial: Trial = async (steps, obstacles) => {
@@ -268,7 +268,7 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
       const { remarks, losses = [], preparation } = plan;
       const risks = losses.filter((one) => !alreadyShown.has(one));
       await take(remarks.filter((one) => !alreadyShown.has(withoutSizes(one))).map(remark));
-      if (dryRun || options.yes) await take(risks.map(remark));
+      if (dryRun || options.yes || described?.mayCreate) await take(risks.map(remark));
       else if (risks.length > 0)
         await confirmByTyping(session, { word: 'add', needs: 'add-service', risks });
       await take(preparation);

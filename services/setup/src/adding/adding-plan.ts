@@ -28,6 +28,7 @@ import { type AddingStep, type AddingWait, type FirstPrimary, requestStep } from
 import { applicationRemarks } from './application-defaults.ts';
 import { secretsInText, textWithoutChecks } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
+import { requireDescribed } from './described-service.ts';
 import type { Obstacles } from './obstacles.ts';
 import { withSameKey } from './same-draft.ts';
 import { pathOf, serviceTextOf } from './service-draft.ts';
@@ -448,6 +449,7 @@ export function planService(
     settings,
     service: { path: pathOf(draft), text: serviceTextOf(draft, settings) },
   };
+  obstacles.try(() => requireDescribed(seen, recipe));
   obstacles.try(() => requireStart(work));
   if (newcomers.length > 0) obstacles.try(() => requireFence(seen));
   if (recipe.restartsGroup)

@@ -31,7 +31,7 @@ function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
  */
 export function withFailureKeys(draft: Draft): Draft {
   const { agent, settings, existing } = draft;
-  if (existing !== undefined) return draft;
+  if (existing !== undefined || draft.described !== undefined) return draft;
   const { own, applications } = rolesWith(draft);
   const isContained = hasRole(agent.name, 'job') || applications.includes(own);
   if (!isContained && agent.name !== 'systemd-unit') return draft;

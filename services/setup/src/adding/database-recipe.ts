@@ -26,7 +26,7 @@ import {
   serverOn,
   type WantedServer,
 } from './database-targets.ts';
-import { chooseFirst, describeData, type FirstServerChoice } from './first-server.ts';
+import { chooseFirst, describeData, type FirstServerChoice, hasUserData } from './first-server.ts';
 import type { Obstacles } from './obstacles.ts';
 import { type Draft, withAgent } from './service-draft.ts';
 import {
@@ -302,6 +302,7 @@ export function databaseRecipe(
     risks: openRisks(serverOn(first, goal)?.risks ?? [], draft),
     database: {
       port,
+      hasUserData: goal.model !== undefined && hasUserData(goal.model),
       keepers: newcomers.filter((host) => keepsData(host, goal)),
       serverless: newcomers.filter(
         (host) => !serverOn(host, goal) || !host.inventory.versions?.includes(goal.version),

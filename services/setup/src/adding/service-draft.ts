@@ -34,6 +34,14 @@ const NAMED_AFTER: Readonly<Record<string, string>> = {
   ocf: 'resource-agent',
 };
 
+/** The koi-service.yaml of a service that `apply` adds. The hosts get it exactly as it is. */
+export interface DescribedFile {
+  readonly text: string;
+  readonly settings: Written;
+  /** Whether the user has named the service with --create. */
+  readonly mayCreate: boolean;
+}
+
 /** The arguments and options of `add-service` that describe the service. */
 export interface ServiceArguments {
   readonly agent: string;
@@ -42,6 +50,7 @@ export interface ServiceArguments {
   readonly name?: string | undefined;
   readonly group?: string | undefined;
   readonly priority?: number | undefined;
+  readonly described?: DescribedFile | undefined;
 }
 
 /** The new service, as far as it is decided before the hosts' inventories are known. */
@@ -54,6 +63,8 @@ export interface Draft {
   readonly settings: Written;
   /** The service as some hosts have it already. */
   readonly existing: InstalledService | undefined;
+  /** Present only if no host has the service yet. */
+  readonly described?: DescribedFile | undefined;
   /** The other services of the cluster. */
   readonly others: readonly InstalledService[];
 }
@@ -188,12 +199,25 @@ export function draftService(wish: ServiceArguments, catalogs: readonly Catalog[
     const { group, priority, written } = existing;
     return { agent, name, group, priority, settings: { ...typed, ...written }, existing, others };
   }
+  const { described } = wish;
+  if (described !== undefined) typed = withUnitSuffixes(agent.name, described.settings);
   if (isFiles) requireFilesSettings(typed, others);
   if (isVolume) requireVolumeSettings(agent, typed, others);
   const pooled = agent.name === 'pgbouncer' ? pooledService(typed, others) : undefined;
   const group = wish.group ?? pooled?.group ?? '';
   if (pooled !== undefined && pooled.group !== group)
     throw refused(`a pooler must be in the same group as ${pooled.name}`, 'leave out --group');
+  if (described !== undefined)
+    return {
+      agent,
+      name,
+      group,
+      priority: wish.priority,
+      settings: typed,
+      existing,
+      described,
+      others,
+    };
   const neighbours = others.filter((one) => one.group === group);
   const priority = wish.priority ?? usualPriority(agent.name, neighbours, typed);
   const settings = { ...usualPasswords(agent, name), ...typed };
@@ -210,8 +234,9 @@ export function pathOf({ name, group, priority }: Draft): string {
  * Returns the text of the service's koi-service.yaml. An existing service keeps its text. `settings`: the typed ones,
  * and those that were found. Throws if a required one is missing.
  */
-export function serviceTextOf({ agent, existing }: Draft, settings: Written): string {
-  if (existing !== undefined) return existing.text;
+export function serviceTextOf({ agent, existing, described }: Draft, settings: Written): string {
+  const given = existing ?? described;
+  if (given !== undefined) return given.text;
   const missing = agent.settings.find(({ name, required }) => required && !(name in settings));
   if (missing !== undefined) throw missingSetting(agent, missing.name);
   const own = agent.settings.filter(({ name }) => name in settings);

@@ -90,6 +90,8 @@ export interface Recipe {
   readonly database?: {
     /** The port on which the servers reach each other. */
     readonly port: number;
+    /** Whether the first host's server has more than accounts. */
+    readonly hasUserData: boolean;
     /** The hosts that have data of their own, or of a standby. */
     readonly keepers: readonly Target[];
     /** The hosts whose server is not installed yet, so that its configuration cannot be checked. */

@@ -20,12 +20,14 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { FILE_CHECKS } from '../hosts/cluster-waits.ts';
+import { diffOfFile } from '../hosts/file-diff.ts';
 import { commandOn, interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { hostHeldForUpgrade, troubleOn } from '../hosts/host-readiness.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
 import {
   activationSteps,
   type ServiceSource,
+  skippedOn,
   sourceAt,
   stagingSteps,
   surplusOf,
@@ -34,7 +36,15 @@ import {
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
-import { describeCopy, newExecutables, strayLink } from '../hosts/tree-changes.ts';
+import {
+  compareTrees,
+  describeCopy,
+  newExecutables,
+  partsOf,
+  strayLink,
+  withoutServices,
+} from '../hosts/tree-changes.ts';
+import { awaitVerdict } from '../hosts/verdict-wait.ts';
 import { servicesToCopy } from '../own-host/list-services.ts';
 import { placeOf, readTree, type ServiceTree } from '../own-host/service-tree.ts';
 import { uploadDirectory } from '../own-host/tree-transfer.ts';
@@ -43,14 +53,19 @@ interface CopyOptions extends SurveyOptions {
   readonly delete?: boolean;
   readonly from?: string;
   readonly yes?: boolean;
+  /**
+   * For `apply`: the copy removes only the `removed` services, skips the hosts that do not differ, and stops if the
+   * verdict gets worse, or names one of the `changed` services on a standby.
+   */
+  readonly scope?: { readonly changed: readonly string[]; readonly removed: readonly string[] };
 }
 
-/** The services to copy, with remarks for the user on what changes. */
+/** The services to copy. */
 interface ServicesToCopy {
   readonly source: ServiceSource;
   /** The digest of the files. Undefined: the source's host computes it. */
   readonly digest?: string;
-  readonly notes: readonly string[];
+  readonly tree: ServiceTree;
 }
 
 /**
@@ -87,13 +102,8 @@ export const prepare: Prepare<CopyOptions> = async (executor, session, _, option
     via,
     options.via === undefined && options.from ? resolve(options.from) : options.from,
   );
-  const present = groupsIn(cluster)
-    .flatMap(({ runners }) => runners)
-    .flatMap(({ services }) => services.map(({ name }) => name));
-  const notes = source.services
-    .filter((name) => !present.includes(name))
-    .map((name) => `adds ${name}`);
-  return await planCopy(executor, session, seen, { source, notes }, options);
+  const tree = await executor.download(via, options.from && source.directory);
+  return await planCopy(executor, session, seen, { source, tree }, options);
 };
 
 /**
@@ -109,7 +119,23 @@ export async function copyDirectory(
   if (options.from !== undefined)
     throw misused('a directory on this machine and --from cannot be used together');
   const origin = resolve(written);
-  const tree = await readDirectory(origin);
+  const tree = await readServices(origin);
+  if (Object.keys(tree).length === 0)
+    throw refused(
+      `there are no services in ${origin}`,
+      "to download the cluster's services, run `koi-setup fetch-services DIRECTORY`",
+    );
+  return await copyTree(executor, session, origin, tree, options);
+}
+
+/** Copies services to all hosts that have been read from the local directory `origin`. */
+export async function copyTree(
+  executor: Executor,
+  session: CommandRun,
+  origin: string,
+  tree: ServiceTree,
+  options: CopyOptions,
+): Promise<undefined> {
   const seen = await survey(session, executor, options);
   requireCopyableCluster(seen);
   const host = requireServiceSourceHost(seen);
@@ -132,8 +158,7 @@ export async function copyDirectory(
   try {
     await executor.upload(host, tree, digest);
     const source = { ...(await sourceAt(executor, host, join(upload, 'services'))), origin };
-    const notes = describeCopy(tree, live, options.delete === true);
-    return await take(await planCopy(executor, session, seen, { source, digest, notes }, options));
+    return await take(await planCopy(executor, session, seen, { source, digest, tree }, options));
   } finally {
     const { succeeded } = await executor.act({ kind: 'remove-upload', host, directory: upload });
     if (!succeeded)
@@ -145,19 +170,15 @@ export async function copyDirectory(
   }
 }
 
-async function readDirectory(directory: string): Promise<ServiceTree> {
+/** Reads the services in a directory on this machine. Throws if it has anything else. */
+export async function readServices(directory: string): Promise<ServiceTree> {
   try {
     servicesToCopy(directory);
-    const tree = await readTree(directory);
-    if (Object.keys(tree).length > 0) return tree;
+    return await readTree(directory);
   } catch (error) {
     if (!('syscall' in Object(error))) throw error;
     throw refused(`cannot read the services: ${messageOf(error)}`);
   }
-  throw refused(
-    `there are no services in ${directory}`,
-    "to download the cluster's services, run `koi-setup fetch-services DIRECTORY`",
-  );
 }
 
 /**
@@ -170,6 +191,83 @@ function requireCopyableCluster(seen: Survey): Cluster {
   return cluster;
 }
 
+/** A host that gets the services. */
+interface Target {
+  readonly host: Member;
+  readonly live: ServiceTree;
+  /** The digest of the services that an earlier command has copied there, and has not seen work. Empty: none. */
+  readonly unwatched: string;
+}
+
+/** Returns the hosts that get the services, the masters last, with what they have now. */
+function findTargets(executor: Executor, seen: Survey, cluster: Cluster, source: ServiceSource) {
+  const roles = ({ name }: Member) =>
+    groupsIn(cluster).filter(({ master }) => master === name).length;
+  const hosts = seen.members
+    .filter(({ name }) => cluster.runners.some((one) => one.name === name))
+    .filter(
+      (host) => host !== seen.via || source.directory !== host.config.runner.servicesDirectory,
+    )
+    .toSorted((one, other) => roles(one) - roles(other));
+  return Promise.all(
+    hosts.map(async (host): Promise<Target> => {
+      const [live, unwatched] = await Promise.all([
+        executor.download(host),
+        executor.unwatched(host),
+      ]);
+      return { host, live, unwatched };
+    }),
+  );
+}
+
+/** Says what the copy does on each host. A dry run also shows the differences in the files. */
+function describeTargets(
+  targets: readonly Target[],
+  { source, tree }: ServicesToCopy,
+  options: CopyOptions,
+) {
+  const sentences = targets.flatMap(({ host: { name, config }, live }) => {
+    const without = (one: ServiceTree) => withoutServices(one, skippedOn(name, config, source));
+    return describeCopy(without(tree), without(live), options.delete === true).map((text) => ({
+      name,
+      text,
+    }));
+  });
+  const notes = [...Map.groupBy(sentences, ({ text }) => text)].map(([text, hosts]) =>
+    hosts.length === targets.length
+      ? text
+      : `on ${hosts.map(({ name }) => name).join(', ')}: ${text}`,
+  );
+  const diffs = (options.dryRun ? targets : []).flatMap(({ host: { name, config }, live }) =>
+    [...compareTrees(tree, live, skippedOn(name, config, source))]
+      .filter(([service]) => options.delete || partsOf(tree).has(service))
+      .flatMap(([, files]) =>
+        files.map((file) => diffOfFile(name, config.runner.servicesDirectory, file)),
+      ),
+  );
+  return [...notes, ...diffs.flatMap(({ diff }) => diff.trimEnd().split('\n'))].map(remark);
+}
+
+/** Narrows a copy down to the scope of `apply`. */
+function withinScope(
+  all: readonly Target[],
+  { source, tree }: ServicesToCopy,
+  removed: readonly string[],
+) {
+  const present = all.flatMap(({ live }) =>
+    [...partsOf(live)].filter(([, { isAgent }]) => !isAgent),
+  );
+  const kept = [...new Map(present).keys()].filter(
+    (name) => !source.services.includes(name) && !removed.includes(name),
+  );
+  const narrowed = { ...source, kept };
+  const targets = all.filter(
+    ({ host: { name, config }, live, unwatched }) =>
+      unwatched !== '' || compareTrees(tree, live, skippedOn(name, config, narrowed)).size > 0,
+  );
+  return { source: narrowed, targets };
+}
+
 async function planCopy(
   executor: Executor,
   session: CommandRun,
@@ -177,51 +275,62 @@ async function planCopy(
   offer: ServicesToCopy,
   options: CopyOptions,
 ): Promise<readonly Step[]> {
-  const { via, members, absent } = seen;
-  const { source, notes } = offer;
+  const { via, absent } = seen;
+  const { scope } = options;
   const cluster = requireLeaderView(seen);
-  const isRunner = (name: string) => cluster.runners.some((one) => one.name === name);
-  const roles = ({ name }: Member) =>
-    groupsIn(cluster).filter(({ master }) => master === name).length;
-  const targets = members
-    .filter(
-      (member) =>
-        isRunner(member.name) &&
-        (member !== via || source.directory !== via.config.runner.servicesDirectory),
-    )
-    .toSorted((one, other) => roles(one) - roles(other));
-  const risks = (options.delete ? targets : []).flatMap((host) => {
-    const names = surplusOf(host, source, cluster).join(', ');
-    return names === '' ? [] : `--delete stops and removes ${names} on ${host.name}`;
-  });
+  const all = await findTargets(executor, seen, cluster, offer.source);
+  const { source, targets } = scope
+    ? withinScope(all, offer, scope.removed)
+    : { ...offer, targets: all };
+  const deletes = scope ? scope.removed.length > 0 : options.delete === true;
+  const surplus = targets.map(({ host }) => ({
+    host,
+    names: deletes ? surplusOf(host, source, cluster) : [],
+  }));
+  const risks = surplus
+    .filter(({ names }) => names.length > 0 && !scope)
+    .map(({ host, names }) => `--delete stops and removes ${names.join(', ')} on ${host.name}`);
   const asks = risks.length > 0 && !options.yes && !options.dryRun;
   if (asks) await confirmByTyping(session, { word: 'delete', needs: '--delete', risks });
   const copies = await Promise.all(
-    targets.map((host) => surveyCopy(executor, host, host.config, source)),
+    targets.map(async (target) => ({
+      ...target,
+      ...(await surveyCopy(executor, target.host, target.host.config, source)),
+    })),
   );
   const agents = new Set(copies.flatMap((copy) => copy.agents).toSorted());
   const digest = offer.digest ?? (await executor.digest(via, [source.directory, ...agents]));
-  const unwatched = await Promise.all(targets.map((host) => executor.unwatched(host)));
-  const removed = options.delete ? targets.flatMap((host) => surplusOf(host, source, cluster)) : [];
-  const names = targets.map(({ name }) => name);
+  const names = targets.map(({ host }) => host.name);
+  const gate = (index: number): readonly Step[] => {
+    if (!scope || deletes || index === names.length - 1) return [];
+    const hosts = all
+      .map(({ host }) => host.name)
+      .filter((name) => !names.slice(index + 1).includes(name));
+    return [
+      awaitVerdict(via, cluster, names[index] ?? '', { tried: { services: scope.changed, hosts } }),
+    ];
+  };
   return [
-    ...notes.map(remark),
+    ...(scope ? [] : describeTargets(targets, offer, options)),
     ...(asks ? [] : risks.map(remark)),
     ...[...absent]
-      .filter(([name]) => isRunner(name))
+      .filter(([name]) => cluster.runners.some((one) => one.name === name))
       .map(([name, why]) => remark(`skips ${name}: ${why}`)),
     ...copies.flatMap(stagingSteps),
     ...copies.flatMap((copy, index) =>
-      watching(activationSteps(copy, options.delete === true), {
-        host: copy.host,
+      watching(activationSteps(copy, deletes), {
+        ...copy,
         via,
         before: cluster,
         digest,
-        unwatched: unwatched[index] ?? '',
+        gate: gate(index),
       }),
     ),
     { kind: 'await-poolers', host: via, names, title: 'checks that no pooler is down' },
-    ...adviceToForget(removed, cluster).map(remark),
+    ...adviceToForget(
+      surplus.flatMap((one) => one.names),
+      cluster,
+    ).map(remark),
   ];
 }
 
@@ -254,6 +363,8 @@ interface Watch {
   readonly digest: string;
   /** The digest of those that an earlier command has copied to the host, and has not seen work. Empty: none. */
   readonly unwatched: string;
+  /** Further checks, which have to pass before the next host follows. */
+  readonly gate: readonly Step[];
 }
 
 /**
@@ -261,7 +372,7 @@ interface Watch {
  * failures.
  */
 function watching(take: readonly Step[], watch: Watch): readonly Step[] {
-  const { host, via, before, digest, unwatched } = watch;
+  const { host, via, before, digest, unwatched, gate } = watch;
   const { name } = host;
   if (!isHeard(before, name, 'runner')) return take;
   const tell: Step = {
@@ -277,7 +388,8 @@ function watching(take: readonly Step[], watch: Watch): readonly Step[] {
   };
   // New files may repair a failed service, and koi tries them by itself. The files that have broken it cannot.
   const mayRepair = troubleOn(before, name, FILE_CHECKS) !== undefined && unwatched !== digest;
-  if (before.maintenance || mayRepair) return [...take, tell, ...(unwatched === '' ? [] : [end])];
+  if (before.maintenance || mayRepair)
+    return [...take, tell, ...gate, ...(unwatched === '' ? [] : [end])];
   return [
     {
       kind: 'begin-watch',
@@ -288,6 +400,7 @@ function watching(take: readonly Step[], watch: Watch): readonly Step[] {
     ...take,
     tell,
     { kind: 'await-calm', host: via, name, title: `watches ${name} briefly for failures` },
+    ...gate,
     end,
   ];
 }

@@ -17,7 +17,12 @@ import { printAnswer } from '@koi/lib/terminal/answer';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { requireServiceSourceHost, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
+import {
+  type Member,
+  requireServiceSourceHost,
+  type SurveyOptions,
+  survey,
+} from '../hosts/cluster-survey.ts';
 import type { Executor } from '../hosts/host-work.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { requireNoParent } from '../own-host/list-services.ts';
@@ -53,11 +58,7 @@ export async function fetchServices(
 ): Promise<undefined> {
   const host = requireServiceSourceHost(await survey(session, executor, options));
   const directory = resolve(written);
-  if (host.destination === '' && directory === host.config.runner.servicesDirectory)
-    throw refused(
-      `${directory} contains the services that this host is using`,
-      'name another directory',
-    );
+  requireOtherDirectory(host, directory);
   const tree = await executor.download(host);
   try {
     await writeTree(session, tree, directory, host.name, options);
@@ -65,9 +66,22 @@ export async function fetchServices(
     if (error instanceof Failure || !('syscall' in Object(error))) throw error;
     throw refused(`cannot fetch into ${written}: ${messageOf(error)}`);
   }
+  const step = `${options.dryRun ? 'would fetch' : 'fetched'} the services from ${host.name}`;
+  const next = `to copy your changes to all hosts, run \`koi-setup copy-services ${relative('', directory) || '.'}\``;
+  printAnswer(session, { step, command: null }, [`${step}: ${next}`], 0);
 }
 
-async function writeTree(
+/** Throws if `directory` has the live services of this machine. */
+export function requireOtherDirectory({ destination, config }: Member, directory: string): void {
+  if (destination !== '' || directory !== config.runner.servicesDirectory) return;
+  throw refused(
+    `${directory} contains the services that this host is using`,
+    'name another directory',
+  );
+}
+
+/** Writes the services of the host `source` into a local directory, and says what happens to each file. */
+export async function writeTree(
   session: CommandRun,
   tree: ServiceTree,
   directory: string,
@@ -105,9 +119,6 @@ async function writeTree(
   }
   for (const path of own.filter((one) => ![...parentsOf(one), one].some((at) => at in tree)))
     say('keeps', path, `, which ${source} does not have`);
-  const step = `${dryRun ? 'would fetch' : 'fetched'} the services from ${source}`;
-  const next = `to copy your changes to all hosts, run \`koi-setup copy-services ${relative('', directory) || '.'}\``;
-  printAnswer(session, { step, command: null }, [`${step}: ${next}`], 0);
 }
 
 /**

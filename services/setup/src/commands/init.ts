@@ -30,6 +30,8 @@ import { requireName, type WantedNode } from '../pki/node-address.ts';
 
 interface InitOptions extends StepOptions {
   readonly cluster?: string;
+  /** Whether `apply` takes the next steps, so that the user needs no advice on them. */
+  readonly isFollowed?: boolean;
   readonly notify?: string;
   readonly package?: string;
   readonly times?: PresetName;
@@ -89,10 +91,9 @@ export async function init(
   await take(stepsFor(hosts, first, nodes, { preset, receiver }, options));
   if (options.dryRun) return await take([...test, ...timesAdvice]);
   const option = await remember(executor, session, hosts, first);
+  await take([...electorCountAdvice(nodes), ...timesAdvice, ...test]);
+  if (options.isFollowed) return;
   return await take([
-    ...electorCountAdvice(nodes),
-    ...timesAdvice,
-    ...test,
     remark(
       `next: run \`koi-setup add-service postgresql${option}\`, or name another agent. ` +
         `To see the cluster, run \`koi-setup status${option}\``,

@@ -58,17 +58,26 @@ export const prepare: Prepare<RemoveOptions> = async (executor, session, [name =
   planRemoval(await surveyRemoval(executor, session, name, options), options.voteOnly === true);
 
 /** Runs `koi-setup remove-host` over ssh: takes a host out of the cluster, or only its vote. */
-export const run: Run<RemoveOptions> = async (session, [name = ''], options) => {
-  const removal = await surveyRemoval(sshWith(options), session, name, options);
+export const run: Run<RemoveOptions> = (session, [name = ''], options) =>
+  removeHost(sshWith(options), session, name, options);
+
+/** Removes a host or its vote, and then forgets how to reach a removed host. */
+export async function removeHost(
+  executor: Executor,
+  session: CommandRun,
+  name: string,
+  options: RemoveOptions,
+): Promise<undefined> {
+  const removal = await surveyRemoval(executor, session, name, options);
   await takeSteps(
     session,
-    interpreterOn(sshWith(options)),
+    interpreterOn(executor),
     planRemoval(removal, options.voteOnly === true),
     options,
   );
   if (!options.dryRun && !options.voteOnly)
     await forgetHosts(session, removal.whole, [removal.name]);
-};
+}
 
 async function surveyRemoval(
   executor: Executor,

@@ -1,7 +1,7 @@
 // The note by which a command finds a change of the hosts that was interrupted.
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Survey } from './cluster-survey.ts';
-import { UNFINISHED } from './host-facts.ts';
+import { type Facts, UNFINISHED } from './host-facts.ts';
 
 /** The `hosts` of a change that is about no single host. */
 export const ALL_HOSTS = 'all hosts';
@@ -16,17 +16,22 @@ export interface ChangeNote {
   readonly command: string;
 }
 
+/** Returns the note that a host has of an interrupted change, if any. */
+export function noteIn({ unfinished }: Facts): ChangeNote | undefined {
+  if (unfinished === '') return undefined;
+  const [command = '', hosts = '', maintenance, destination = ''] = unfinished.split('\n');
+  return { hosts, destination, wasInMaintenance: maintenance === 'on', command };
+}
+
 /**
  * Returns the note of an interrupted change of the cluster, or undefined if no host has one. Throws if that change
  * concerns other hosts than `hosts`.
  */
 export function unfinishedChange({ members }: Survey, hosts: string): ChangeNote | undefined {
   const holder = members.find(({ facts }) => facts.unfinished !== '');
-  if (holder === undefined) return undefined;
-  const [command = '', about = '', maintenance, destination = ''] =
-    holder.facts.unfinished.split('\n');
-  if (about === hosts)
-    return { hosts, destination, wasInMaintenance: maintenance === 'on', command };
+  const note = holder && noteIn(holder.facts);
+  if (holder === undefined || note === undefined || note.hosts === hosts) return note;
+  const { command, hosts: about } = note;
   throw refused(
     `an earlier command has not finished: ${command}`,
     `run that command again first. It is recorded in ${UNFINISHED} on ${holder.name}`,

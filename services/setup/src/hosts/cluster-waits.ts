@@ -1,4 +1,5 @@
 // Decides from the leader's view whether a wait of a plan is over.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
@@ -16,6 +17,7 @@ import {
 import { whyOtherWatchdog } from './host-watchdogs.ts';
 import type { ClusterWait } from './host-work.ts';
 import { isDispensable } from './replica-hosts.ts';
+import { whyVerdictWaits } from './verdict-wait.ts';
 
 /** The time for which a host is watched: enough for the start and the probation of a service that fails at once. */
 const WATCHED_FOR: Duration = 4_000;
@@ -68,6 +70,8 @@ export function whyStillWaiting(
     case 'await-calm':
       requireNoTrouble(cluster, wait.name);
       return waited < WATCHED_FOR ? `nothing has failed on ${wait.name} so far` : undefined;
+    case 'await-verdict':
+      return whyVerdictWaits(wait, cluster, waited);
     case 'await-poolers':
       return whyNoPooler(cluster, wait.names, waited);
   }

@@ -34,12 +34,16 @@ export const UNFINISHED_CONFIG = '/etc/koi/unfinished-config-';
 /** Exists until a host's next boot. It has a RebootMark. */
 export const REBOOT_DUE = '/run/koi-reboot-due';
 
+/** Has the SHA-256 of the package that koi-setup has last installed on a host, and the version that this gave. */
+export const INSTALLED = '/var/cache/koi-installed';
+
 /** The shell command that prints each fact. */
 const QUESTIONS = {
   hostname: 'uname -n',
   setup: 'command -v koi-setup',
   version: 'koi-setup --version',
-  config: `cat ${CONFIG_FILE}`,
+  installed: `cat ${INSTALLED}`,
+  configText: `cat ${CONFIG_FILE}`,
   trusted: 'cat /etc/koi/tls/ca.pem',
   certificate: 'cat /etc/koi/tls/host.pem',
   authority: `cat ${PKI}/ca.pem`,
@@ -63,7 +67,7 @@ const FIRST_LOGIN = ['-o', 'BatchMode=yes', '-o', 'ConnectTimeout=10'];
 export type Answers = Readonly<Record<keyof typeof QUESTIONS, string>>;
 
 /** A host's koi files and the state of its daemons, with koi.yaml parsed. */
-export type Facts = Omit<Answers, 'config'> & {
+export type Facts = Answers & {
   /** Undefined: it has no settings yet. */
   readonly config: Config | undefined;
 };
@@ -108,10 +112,10 @@ function mayBeMember(): boolean {
 /** Returns a host's answers with its koi.yaml parsed, or an error message if that file is invalid. */
 export function factsIn(name: string, found: Answers): Facts | string {
   try {
-    const isEmpty = parseDocument(found.config).contents === null;
+    const isEmpty = parseDocument(found.configText).contents === null;
     return {
       ...found,
-      config: isEmpty ? undefined : parseConfig(found.config, CONFIG_FILE, found.hostname),
+      config: isEmpty ? undefined : parseConfig(found.configText, CONFIG_FILE, found.hostname),
     };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
@@ -124,9 +128,9 @@ export function factsIn(name: string, found: Answers): Facts | string {
  * Whether koi.yaml would be valid with a section tls. Users may write the file before `init`, which then adds that
  * section.
  */
-function onlyLacksTls({ config, hostname }: Answers): boolean {
+function onlyLacksTls({ configText, hostname }: Answers): boolean {
   try {
-    parseConfig(`${config}\ntls: insecure\n`, CONFIG_FILE, hostname);
+    parseConfig(`${configText}\ntls: insecure\n`, CONFIG_FILE, hostname);
     return true;
   } catch (error) {
     if (error instanceof ConfigError) return false;

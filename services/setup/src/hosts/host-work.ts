@@ -1,5 +1,6 @@
 // The kinds of steps that change the hosts of a cluster, and what an executor must be able to do for them.
 
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { JoiningRequest, PackageSets } from '@koi/lib/services/joining-request';
 import type { GeneralOptions } from '@koi/lib/terminal/terminal';
 import type { Order } from '../own-host/admin-orders.ts';
@@ -40,6 +41,8 @@ type InstallAction =
   | On<'copy-first-bundle', { from: Host }>
   /** `input`: the webhook's URL or the program's path. It goes to the standard input, since it may be a secret. */
   | On<'write-notify', { receiver: 'webhook' | 'program' | 'none'; input: string }>
+  /** `input`: the settings as JSON. The daemons in `restarts` restart, and the others reload. */
+  | On<'write-settings', { input: string; restarts: readonly Daemon[] }>
   | On<'test-notify'>
   | On<'show-cluster'>;
 
@@ -132,8 +135,22 @@ export type ShellAction =
 
 export type Action = ShellAction | (Order & { readonly host: Host });
 
+/** Waits until the verdict is as good as `before` again, after a change on `name`. Fails if it stays worse. */
+export type VerdictWait = On<
+  'await-verdict',
+  {
+    before: Cluster;
+    name: string;
+    /** The changed services, and the hosts that have them by now. Nothing may be wrong with them there. */
+    tried?: { readonly services: Names; readonly hosts: Names };
+    /** After an upgrade: a worse verdict is accepted if all services work, since the new version may check more. */
+    acceptsNewChecks?: boolean;
+  }
+>;
+
 /** Waits for a state in the leader's view, which is fetched from `host`. */
 export type ClusterWait =
+  | VerdictWait
   | On<'await-list', { list: ElectorList; voters: Names }>
   | On<'await-votes', { voters: Names }>
   /** Waits until these runners are heard and, if the cluster is in maintenance, have confirmed that in all groups. */
@@ -206,8 +223,12 @@ export interface Executor extends Requester {
   packages(host: Host): Promise<HostPackages>;
   /** The cluster for people or as JSON, with the exit code of `koi-admin get-cluster --check`. */
   status(host: Host, format: GeneralOptions['output']): Promise<ShellResult>;
-  /** The live services of a host, without their secrets. */
-  download(host: Host): Promise<ServiceTree>;
+  /** The live services of a host, or those in another directory there, without their secrets. */
+  download(host: Host, directory?: string): Promise<ServiceTree>;
+  /** Those of these systemd units that a host lacks. This works without koi on that host. */
+  missingUnits(host: Host, units: Names): Promise<Names>;
+  /** Holds the lock of `apply` on a host until it is disposed of, or this process ends. Undefined: another has it. */
+  lock(host: Host): Promise<Disposable | undefined>;
   /** Writes services into the directory that `uploadDirectory` names. Nothing reads them there. */
   upload(host: Host, tree: ServiceTree, digest: string): Promise<void>;
   /** The names of the services in a directory. */

@@ -10,6 +10,7 @@ import { groupsIn, type Member } from './cluster-survey.ts';
 import type { Executor, Step } from './host-work.ts';
 import { remark } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
+import { differingServices } from './tree-changes.ts';
 
 /** A directory of services on a host, from which they are copied. */
 export interface ServiceSource {
@@ -18,6 +19,8 @@ export interface ServiceSource {
   readonly services: readonly string[];
   /** The user's directory from which they were uploaded. Absent: they are the host's own. */
   readonly origin?: string;
+  /** Only for `apply`: the services that it lacks, and that all hosts keep. Its own host is then no model. */
+  readonly kept?: readonly string[];
 }
 
 /** A planned copy of services to one host. */
@@ -80,14 +83,14 @@ export function surplusOf(
 }
 
 /** The services in which one of the two hosts differs on purpose. */
-function skippedOn(
-  name: string,
-  config: Config,
-  { host, origin }: ServiceSource,
-): readonly string[] {
+function differingOn(name: string, config: Config, { host, origin, kept }: ServiceSource) {
   if (name === host.name && origin === undefined) return [];
-  const entries = serviceEntriesIn([...config.runner.differs, ...host.config.runner.differs]);
-  return [...new Set(entries.map((entry) => entry.replace(/\..*/, '')))];
+  return differingServices([...config.runner.differs, ...(kept ? [] : host.config.runner.differs)]);
+}
+
+/** The services that a copy leaves as they are on a host. */
+export function skippedOn(name: string, config: Config, source: ServiceSource): readonly string[] {
+  return [...differingOn(name, config, source), ...(source.kept ?? [])];
 }
 
 /**
@@ -116,10 +119,11 @@ export function stagingSteps(copy: ServiceCopy): readonly Step[] {
     title: `copies ${origin === undefined ? agents.join(', ') : 'the local agents'} to ${name}`,
   } as const;
   const hasAgents = agents.length > 0;
+  const differing = differingOn(name, config, source);
   return [
-    ...(skipped.length === 0
+    ...(differing.length === 0
       ? []
-      : [remark(`leaves ${skipped.join(', ')} unchanged on ${name}, because of runner.differs`)]),
+      : [remark(`leaves ${differing.join(', ')} unchanged on ${name}, because of runner.differs`)]),
     ...(passwords.length === 0 || name === from.name ? [] : [copyPasswords]),
     ...(hasAgents ? [stageAgents] : []),
     {

@@ -29,12 +29,10 @@ export const DRY_RUN = new Option(
   'run the checks and print the steps, but change nothing',
 );
 
+export const TIMEOUT = new Option(
+  '--timeout <duration>',
+  'how long to wait for a step before giving up (default: 10m)',
+).argParser(readLimit);
+
 /** The options of the commands that take steps on the hosts of a cluster. */
-export const STEPS = [
-  ...REACH,
-  DRY_RUN,
-  new Option(
-    '--timeout <duration>',
-    'how long to wait for a step before giving up (default: 10m)',
-  ).argParser(readLimit),
-];
+export const STEPS = [...REACH, DRY_RUN, TIMEOUT];

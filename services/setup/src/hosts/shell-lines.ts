@@ -5,7 +5,14 @@ import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { isOrder } from '../own-host/admin-orders.ts';
 import { wordsOf } from '../own-host/wanted-times.ts';
 import { linesOfNote } from './change-note.ts';
-import { PKI, REBOOT_DUE, UNFINISHED, UNFINISHED_CONFIG, UNWATCHED } from './host-facts.ts';
+import {
+  INSTALLED,
+  PKI,
+  REBOOT_DUE,
+  UNFINISHED,
+  UNFINISHED_CONFIG,
+  UNWATCHED,
+} from './host-facts.ts';
 import { orderLine, requestLine } from './host-request.ts';
 import type { Action, PackageFormat, ShellAction } from './host-work.ts';
 import { asUser, type Host, inTurn, on, words } from './shell-host.ts';
@@ -74,6 +81,7 @@ const LINES: Lines = {
       `cat >${PACKAGE}${format}`,
       // Only a failure shows this, and dpkg prints its causes on both outputs.
       `{ ${INSTALLERS[format]}; } >&2`,
+      `echo $(sha256sum <${PACKAGE}${format} | cut -c 1-64) $(koi-setup --version) >${INSTALLED}`,
       `rm -r ${PACKAGE}*`,
     );
     return `${on(host, line)} <${words(file)}`;
@@ -106,6 +114,14 @@ const LINES: Lines = {
   'write-notify'({ host, receiver }) {
     const reload = '{ ! systemctl -q is-active koi-elector || systemctl reload koi-elector; }';
     return on(host, inTurn(words('koi-setup', 'write-notify', receiver), reload));
+  },
+  'write-settings'({ host, restarts }) {
+    // It is one command, so that no interruption leaves a file that the daemons have not read.
+    const tell = (['elector', 'runner'] as const).map(
+      (one) =>
+        `systemctl ${restarts.includes(one) ? 'try-restart' : 'try-reload-or-restart'} koi-${one}`,
+    );
+    return on(host, inTurn('koi-setup write-settings', ...tell));
   },
   'test-notify': ({ host }) => on(host, 'koi-admin test-notify'),
   'show-cluster'({ host }) {

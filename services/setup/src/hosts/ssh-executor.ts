@@ -12,6 +12,7 @@ import * as v from 'valibot';
 import { parseTree } from '../own-host/service-tree.ts';
 import { resolveNodes } from '../pki/node-address.ts';
 import { factsOf, PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
+import { holdLock } from './host-lock.ts';
 import { orderLine, outputFrom, pipeLine, type Request, requestLine } from './host-request.ts';
 import type { Executor, ShellAction } from './host-work.ts';
 import { runLine } from './local-shell.ts';
@@ -167,7 +168,20 @@ export const SSH: Executor = {
     const check = words('koi-admin', 'get-cluster', '-o', format, '--check');
     return ask(host, format === 'json' ? check : `${check} --page`);
   },
-  download: async (host) => parseTree(await answerOf(host, 'koi-setup pack-services', STEP_MAX)),
+  async download(host, directory) {
+    const line = words(
+      'koi-setup',
+      'pack-services',
+      ...(directory === undefined ? [] : [directory]),
+    );
+    return parseTree(await answerOf(host, line, STEP_MAX));
+  },
+  missingUnits: (host, units) =>
+    linesFrom(
+      host,
+      `for unit in ${words(...units)}; do systemctl cat -- "$unit" >/dev/null 2>&1 || echo "$unit"; done`,
+    ),
+  lock: holdLock,
   async upload(host, tree, digest) {
     await answerOf(
       host,

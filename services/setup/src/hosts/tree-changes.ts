@@ -1,9 +1,12 @@
 // Compares the services in a user's directory with those of a host.
+
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
+import { serviceEntriesIn } from '@koi/lib/config/intended-differences';
 import { listIn } from '@koi/lib/services/host-inventory';
 import { parseName } from '@koi/lib/services/service-entry';
 import { fullTimerName, fullUnitName } from '@koi/lib/services/unit-name';
+import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { parseDocument } from 'yaml';
 import {
@@ -11,10 +14,11 @@ import {
   MANAGED_FILES,
   parentsOf,
   type ServiceTree,
+  type TreeFile,
 } from '../own-host/service-tree.ts';
 
 /** A service or an agent. */
-interface Part {
+export interface Part {
   /** Such as `services/shop.group/20-web`. */
   readonly path: string;
   readonly isAgent: boolean;
@@ -23,16 +27,16 @@ interface Part {
 }
 
 /** Splits a tree into its services and agents, by the names that users know: `web`, or `the agent counter`. */
-function partsOf(tree: ServiceTree): ReadonlyMap<string, Part> {
-  const parts = new Map<string, Part>();
+export function partsOf(tree: ServiceTree): ReadonlyMap<string, Part> {
+  const parts = new Map<string, Part & { files: Record<string, TreeFile> }>();
   for (const [whole, file] of Object.entries(tree)) {
     const names = whole.split('/');
     const isAgent = names[0] === 'agents';
     const depth = groupOfFolder(names[1] ?? '') === undefined ? 2 : 3;
     const path = names.slice(0, depth).join('/');
     const name = isAgent ? `the agent ${basename(path)}` : parseName(basename(path)).name;
-    const files = { ...parts.get(name)?.files, [names.slice(depth).join('/')]: file };
-    parts.set(name, { path, isAgent, files });
+    const part = parts.getOrInsert(name, { path, isAgent, files: {} });
+    part.files[names.slice(depth).join('/')] = file;
   }
   return parts;
 }
@@ -68,7 +72,71 @@ export function unitsIn(tree: ServiceTree, skipped: readonly string[]): readonly
     });
 }
 
-/** One sentence for each service and agent, about what a copy does to it. */
+/** Returns the services that a copy leaves alone on a host with these entries in `runner.differs`. */
+export function differingServices(differs: readonly string[]): readonly string[] {
+  return [...new Set(serviceEntriesIn(differs).map((entry) => entry.replace(/\..*/, '')))];
+}
+
+/** Returns a tree without these services, and without the local agents that no other service names. */
+export function withoutServices(tree: ServiceTree, names: readonly string[]): ServiceTree {
+  if (names.length === 0) return tree;
+  const used = [...agentsIn(tree)].flatMap(([name, agent]) => (names.includes(name) ? [] : agent));
+  const stays = ([name, { isAgent, path }]: readonly [string, Part]) =>
+    isAgent ? used.includes(LOCAL_PREFIX + basename(path)) : !names.includes(name);
+  const files = [...partsOf(tree)]
+    .filter(stays)
+    .flatMap(([, part]) =>
+      Object.entries(part.files).map(([name, file]) => [join(part.path, name), file]),
+    );
+  return Object.fromEntries(files);
+}
+
+/** A file that a copy adds, changes, moves or removes. */
+export interface FileChange {
+  /** Its path within its service or agent. */
+  readonly name: string;
+  readonly path: string;
+  readonly oldPath: string;
+  readonly before: TreeFile | undefined;
+  readonly after: TreeFile | undefined;
+}
+
+/** A copy leaves the files in a service's directory that koi does not read, since they may be the host's own. */
+function changesIn(wanted: Part | undefined, live: Part | undefined): readonly FileChange[] {
+  const isRemoved = (name: string) => !wanted || wanted.isAgent || MANAGED_FILES.includes(name);
+  const names = [
+    ...Object.keys(wanted?.files ?? {}),
+    ...Object.keys(live?.files ?? {}).filter(isRemoved),
+  ];
+  return [...new Set(names)]
+    .map((name) => ({
+      name,
+      path: join((wanted ?? live)?.path ?? '', name),
+      oldPath: join((live ?? wanted)?.path ?? '', name),
+      before: live?.files[name],
+      after: wanted?.files[name],
+    }))
+    .filter(
+      ({ path, oldPath, before, after }) =>
+        path !== oldPath || !after || !isSameFile(after, before),
+    );
+}
+
+/**
+ * Returns the files in which a host differs from the wanted services, by the name of their service or agent. That
+ * includes the services which only the host has, but not the `skipped` ones.
+ */
+export function compareTrees(wanted: ServiceTree, live: ServiceTree, skipped: readonly string[]) {
+  const [ours, theirs] = [partsOf(withoutServices(wanted, skipped)), partsOf(live)];
+  const surplus = [...theirs].filter(([name, { isAgent }]) => !isAgent && !skipped.includes(name));
+  const names = new Set([...ours.keys(), ...surplus.map(([name]) => name)]);
+  const changes = [...names].map(
+    (name) => [name, changesIn(ours.get(name), theirs.get(name))] as const,
+  );
+  return new Map(changes.filter(([, files]) => files.length > 0));
+}
+
+/** One sentence for each service and agent, about what a copy does to it on a host. */
 export function describeCopy(
   wanted: ServiceTree,
   live: ServiceTree,
@@ -76,9 +144,18 @@ export function describeCopy(
 ): readonly string[] {
   const [ours, theirs] = [partsOf(wanted), partsOf(live)];
   const copied = [...ours].map(([name, part]) => {
-    const before = theirs.get(name);
-    if (before === undefined) return `adds ${name}`;
-    const changes = changesIn(part, before);
+    const present = theirs.get(name);
+    if (present === undefined) return `adds ${name}`;
+    const files = changesIn({ ...part, path: present.path }, present).map(
+      ({ name: file, before, after }) => {
+        if (before?.kind === 'withheld') return `perhaps ${file}, which is private`;
+        return after === undefined ? `removes ${file}` : file || basename(part.path);
+      },
+    );
+    const changes =
+      part.path === present.path
+        ? files
+        : [`moves to ${part.path.replace('services/', '')}`, ...files];
     return changes.length === 0
       ? `leaves ${name} unchanged`
       : `changes ${name}: ${changes.join(', ')}`;
@@ -91,18 +168,6 @@ export function describeCopy(
         ? `removes ${name}`
         : `keeps ${name}, which is not in the source directory: use --delete to remove it`,
     ),
-  ];
-}
-
-function changesIn({ path, files, isAgent }: Part, before: Part): readonly string[] {
-  return [
-    ...(path === before.path ? [] : [`moves to ${path.replace('services/', '')}`]),
-    ...Object.entries(files)
-      .filter(([name, file]) => !isSameFile(file, before.files[name]))
-      .map(([name]) => name || basename(path)),
-    ...Object.keys(before.files)
-      .filter((name) => files[name] === undefined && (isAgent || MANAGED_FILES.includes(name)))
-      .map((name) => `removes ${name}`),
   ];
 }
 

@@ -26,7 +26,8 @@ export type Order =
   | OrderOfKind<'force-promote', { name: string; acceptsLoss: boolean }>
   | OrderOfKind<'demote', { returnsAtOnce?: boolean }>
   | OrderOfKind<'elect'>
-  | OrderOfKind<'restart-all'>
+  /** `names`: only these hosts. */
+  | OrderOfKind<'restart-all', { names?: readonly string[] }>
   | OrderOfKind<'confirm-down', { name: string }>
   /** The leader chooses the host, and gives up data only if it must (D11). */
   | OrderOfKind<'accept-loss'>
@@ -70,7 +71,7 @@ const WORDS: { readonly [Kind in Order['kind']]: (order: Order & { kind: Kind })
   ],
   demote: ({ returnsAtOnce }) => ['demote', ...wait(returnsAtOnce)],
   elect: () => ['elect'],
-  'restart-all': () => ['restart'],
+  'restart-all': ({ names = [] }) => ['restart', ...names],
   'confirm-down': ({ name }) => ['confirm-down', name, '--yes'],
   'accept-loss': () => ['promote', ...WITH_LOSS],
   local: () => ['local', '-o', 'json'],

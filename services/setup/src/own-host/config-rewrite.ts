@@ -1,20 +1,27 @@
 // Changes this host's koi.yaml, if the result is valid. It keeps its owner and its mode.
-import { readFileSync, realpathSync, statSync } from 'node:fs';
+
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text as streamText } from 'node:stream/consumers';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { replaceFile } from '@koi/lib/base/replace-file';
+import { hasVote } from '@koi/lib/config/config';
 import { hostOf } from '@koi/lib/config/config-address';
+import { ConfigError } from '@koi/lib/config/config-error';
 import { parseConfig } from '@koi/lib/config/config-file';
+import { unsafeFileProblems } from '@koi/lib/config/config-safety';
 import { parseBoolean } from '@koi/lib/config/config-value';
 import { canStart } from '@koi/lib/config/script-check';
+import { Written } from '@koi/lib/services/host-inventory';
 import { commandOf, type Stage } from '@koi/lib/services/major-upgrade';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, configFile, readConfig } from '@koi/lib/terminal/config-choice';
+import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { isAlias, isMap, isSeq, parseDocument } from 'yaml';
 import { ownAddressLike, readNode } from '../pki/node-address.ts';
+import { withSettings } from './host-settings.ts';
 import { storedUpgrade } from './postgresql-service.ts';
 import { withTimes } from './timing-section.ts';
 import { readTimes } from './wanted-times.ts';
@@ -32,11 +39,10 @@ function changedConfig(session: CommandRun, change: ConfigEdit) {
   const file = realpathSync(configFile(session));
   const text = change(readFileSync(file, 'utf8'), file);
   try {
-    parseConfig(text, file, hostname());
+    return { file, text, config: parseConfig(text, file, hostname()) };
   } catch (error) {
     throw configFailure(file, error);
   }
-  return { file, text };
 }
 
 /**
@@ -150,6 +156,30 @@ export function withReceiver(text: string, people: string | undefined): string {
   if (!hasReceiver) document.set('notify', 'off');
   return document.toString({ lineWidth: 0 });
 }
+
+/**
+ * `write-settings`: gives this host's koi.yaml the settings on the standard input, as JSON. It refuses what would keep
+ * a daemon from starting, or leave it without a program that it needs.
+ */
+export const writeSettings: Run = async (session) => {
+  const wanted = parseMessage(Written, await streamText(process.stdin), 'the settings');
+  const change: ConfigEdit = (text) => withSettings(text, wanted);
+  const { file, config } = changedConfig(session, change);
+  const problems = await unsafeFileProblems(config);
+  if (problems.length > 0) throw configFailure(file, new ConfigError(problems));
+  const { notify, runner } = config;
+  const receivers = hasVote(config) ? [notify?.people, ...(notify?.decisions ?? [])] : [];
+  const programs = receivers.flatMap((one) => (one?.kind === 'program' ? one.file : []));
+  // A witness has no use for a fence hook.
+  const fence = existsSync(runner.socket) ? (runner.fence ?? []) : [];
+  const missing = programs.concat(fence).find((program) => !canStart(program));
+  if (missing !== undefined)
+    throw refused(
+      `${missing} is not an executable file on this host`,
+      'install it on each host first',
+    );
+  await rewriteConfig(session, change);
+};
 
 /**
  * `write-watchdog [DEVICE]`: sets runner.watchdog in this host's koi.yaml, or removes it without a device. With --check

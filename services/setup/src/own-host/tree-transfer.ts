@@ -17,9 +17,9 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { modeOf, parentsOf, parseTree, placeOf, readTree } from './service-tree.ts';
 
-/** `pack-services`: prints this host's services and their local agents as one line of JSON, without secrets. */
-export const pack: Run = async (session) => {
-  const directory = (await readConfig(session)).runner.servicesDirectory;
+/** `pack-services [DIRECTORY]`: prints the services and their local agents as one line of JSON, without secrets. */
+export const pack: Run = async (session, [named]) => {
+  const directory = named ?? (await readConfig(session)).runner.servicesDirectory;
   const tree = existsSync(directory) ? await readTree(directory, true) : {};
   // The process ends after this command, and would lose what a pipe has not taken yet.
   await new Promise((resolve) => process.stdout.write(`${JSON.stringify(tree)}\n`, resolve));
@@ -56,6 +56,8 @@ export const receive: Run = async (session, [digest = '']) => {
     writeFileSync(place, file.base64, { encoding: 'base64', flag: 'wx' });
     setRights(place, modeOf(file), live(path));
   }
+  // A copy that removes the last service has no files.
+  mkdirSync(join(upload, 'services'), { recursive: true, mode: 0o755 });
 };
 
 /**

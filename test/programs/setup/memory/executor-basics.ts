@@ -59,7 +59,8 @@ export const memberFacts = remembering(
       hostname: name,
       setup: 'koi-setup',
       version: '0.3.0',
-      config,
+      installed: '',
+      configText: config,
       units,
       enabled: units,
     });

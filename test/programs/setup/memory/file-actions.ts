@@ -1,5 +1,7 @@
 // What the shell lines of hosts/shell-lines.ts do to files, effect by effect. If a line changes, its twin here must.
 
+import { hash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
 import { parseConfig } from '@koi/lib/config/config-file';
@@ -7,6 +9,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { linesOfNote } from '../../../../services/setup/src/hosts/change-note.ts';
 import {
+  INSTALLED,
   PKI,
   UNFINISHED,
   UNFINISHED_CONFIG,
@@ -18,6 +21,7 @@ import {
   withReceiver,
   withWatchdog,
 } from '../../../../services/setup/src/own-host/config-rewrite.ts';
+import { withSettings } from '../../../../services/setup/src/own-host/host-settings.ts';
 import { withTimes } from '../../../../services/setup/src/own-host/timing-section.ts';
 import { newClusterText, textForNode } from '../../../../services/setup/src/pki/pki-config.ts';
 import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
@@ -68,8 +72,12 @@ export const FILE_ACTIONS: Twins = {
   'require-koi'({ machine }) {
     if (!machine.disk.has(PROGRAM)) throw refused('koi is not installed on this host');
   },
-  install(shell) {
-    shell.effect('the installation', () => shell.machine.disk.store(PROGRAM, VERSION));
+  install(shell, { file }) {
+    const { disk } = shell.machine;
+    shell.effect('the installation', () => disk.store(PROGRAM, VERSION));
+    if (!existsSync(file)) return;
+    const installed = `${hash('sha256', readFileSync(file))} ${VERSION}`;
+    shell.effect('recording the package', () => disk.write(INSTALLED, installed));
   },
   'create-cluster'(shell, { nodes }) {
     const { disk, name } = shell.machine;
@@ -134,6 +142,16 @@ export const FILE_ACTIONS: Twins = {
     shell.effect('writing notify', () =>
       disk.store(CONFIG_FILE, withReceiver(disk.read(CONFIG_FILE), people)),
     );
+  },
+  'write-settings'(shell, { input }) {
+    const { machine } = shell;
+    // The host completes its command even if the connection ends.
+    shell.effect('writing the settings', () => {
+      machine.disk.store(
+        CONFIG_FILE,
+        withSettings(machine.disk.read(CONFIG_FILE), JSON.parse(input)),
+      );
+    });
   },
   'test-notify'() {},
   'drop-slots'() {},
@@ -218,7 +236,8 @@ export const FILE_ACTIONS: Twins = {
     const { machine } = shell;
     const { disk } = machine;
     const [staged, present] = [servicesIn(machine, STAGE), servicesIn(machine)];
-    if (staged.length === 0) throw refused('nothing was copied');
+    // This disk has no empty directories, so a cluster without services has no stage.
+    if (staged.length === 0 && present.length > 0) throw refused('nothing was copied');
     // A new service arrives by one rename, and a changed one file by file.
     const paths = staged.flatMap((name) =>
       present.includes(name) ? disk.list(`${STAGE}/${name}`).map((one) => `${name}/${one}`) : name,

@@ -1,7 +1,13 @@
 // koi-admin on hosts in memory: what it shows of the cluster, and how the leader judges its orders.
-import { create } from '@bufbuild/protobuf';
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';
-import { type Cluster, ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import {
+  type Cluster,
+  ClusterSchema,
+  VerdictImpact,
+  type VerdictSchema,
+  VerdictState,
+} from '@koi/gen/koi/cluster/v1/cluster_pb';
 import {
   type Runner,
   RunnerMode,
@@ -14,9 +20,9 @@ import {
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
 import { agree, listOf, type MemoryCluster } from './memory-cluster.ts';
-import type { MemoryHost } from './memory-host.ts';
+import { type MemoryHost, SERVICES } from './memory-host.ts';
 import { remembering } from './remembering.ts';
-import { crashingOn, DATABASE, servicesIn } from './service-files.ts';
+import { crashingOn, DATABASE, DOUBTFUL, servicesIn } from './service-files.ts';
 
 /** The leader, if the elector of this host follows it. */
 export function leaderOf({ leader }: MemoryCluster, host: MemoryHost): MemoryHost | undefined {
@@ -48,8 +54,33 @@ export function viewFrom(world: MemoryCluster, host: MemoryHost): Cluster | unde
     target: charter?.target ?? '',
     maintenance: charter?.maintenance ?? false,
     electors,
+    verdict: verdictOf(world),
     runners: (charter?.runners ?? []).map((name) => runnerView(world, viewer, world.host(name))),
     replicated: [{ service: DATABASE, inSync: [...world.inSync], number: 1n }],
+  });
+}
+
+function verdictOf({
+  hosts,
+  master,
+  inSync,
+}: MemoryCluster): MessageInitShape<typeof VerdictSchema> {
+  const blocked = (impact: VerdictImpact, cause: string, place = {}) => ({
+    state: VerdictState.BLOCKED,
+    impact,
+    reason: cause,
+    reasons: [cause],
+    findings: [{ cause, ...place }],
+  });
+  if (master === undefined) return blocked(VerdictImpact.NOT_SERVING, 'nobody is master');
+  if (inSync.length < 2) return blocked(VerdictImpact.NO_FAILOVER, 'no standby is in sync');
+  const host = hosts.find(
+    ({ disk }) => disk.read(`${SERVICES}/${DATABASE}/start`) === DOUBTFUL,
+  )?.name;
+  if (host === undefined) return { state: VerdictState.READY };
+  return blocked(VerdictImpact.RISKY_FAILOVER, `${DATABASE} on ${host} is in doubt`, {
+    host,
+    service: DATABASE,
   });
 }
 

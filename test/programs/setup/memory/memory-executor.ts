@@ -8,6 +8,7 @@ import {
   type Answers,
   type Facts,
   factsIn,
+  INSTALLED,
   PKI,
   REBOOT_DUE,
   UNFINISHED,
@@ -36,14 +37,14 @@ const LOGIN_TAKES: Duration = 100;
 
 const TWINS: Twins = { ...FILE_ACTIONS, ...UNIT_ACTIONS, ...ORDERS };
 
-const parsed = remembering((name: string, config: string) => {
-  const facts = factsIn(name, { ...answersOf(new MemoryHost(name)), config });
+const parsed = remembering((name: string, configText: string) => {
+  const facts = factsIn(name, { ...answersOf(new MemoryHost(name)), configText });
   return typeof facts === 'string' ? facts : facts.config;
 });
 
 function factsOf(machine: MemoryHost): Facts | string {
   const answers = answersOf(machine);
-  const config = parsed(machine.name, answers.config);
+  const config = parsed(machine.name, answers.configText);
   return typeof config === 'string' ? config : { ...answers, config };
 }
 
@@ -91,7 +92,17 @@ export function executorOn(world: MemoryCluster): Executor {
     },
     cluster: async (host) => ask(host, (machine) => viewFrom(world, machine)),
     resolve: async (nodes) => nodes.map(({ name }) => nodeAt(name)),
-    download: async (host) => askOrFail(host, treeOn),
+    download: async (host, directory) => askOrFail(host, (machine) => treeOn(machine, directory)),
+    missingUnits: async (host, units) =>
+      askOrFail(host, ({ disk }) =>
+        units.filter((unit) => !disk.has(`/etc/systemd/system/${unit}`)),
+      ),
+    async lock(host) {
+      const machine = askOrFail(host, (one) => one);
+      if (machine.isLocked) return undefined;
+      machine.isLocked = true;
+      return { [Symbol.dispose]: () => void Object.assign(machine, { isLocked: false }) };
+    },
     async upload(host, tree, digest) {
       const shell = new MemoryShell(world, host);
       const { disk, config } = askOrFail(host, (machine) => machine);
@@ -136,7 +147,8 @@ function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
     hostname: name,
     setup: disk.has(PROGRAM) ? PROGRAM : '',
     version: read(PROGRAM),
-    config: read(CONFIG_FILE),
+    installed: read(INSTALLED),
+    configText: read(CONFIG_FILE),
     trusted: read(TRUSTED),
     certificate: read(CERTIFICATE),
     authority: read(`${PKI}/ca.pem`),

@@ -54,6 +54,8 @@ export class MemoryHost {
   boots = 0;
   hasSsh = true;
   isVirtual = false;
+  /** Whether an `apply` holds its lock. */
+  isLocked = false;
   /** What `koi-watchdog probe` prints for each device while koi does not use it. Any other device is missing. */
   watchdogs: Readonly<Record<string, Probe>> = { softdog: SOFTDOG_PROBE };
   /** Why its runner cannot use any watchdog, although a probe succeeds. */

@@ -22,13 +22,16 @@ export const INVALID = 'invalid';
 /** A file that passes the check, and makes its service fail. */
 export const CRASHING = 'crashing';
 
+/** A file with which a service runs, but fails a check. */
+export const DOUBTFUL = 'status: { fall: 99 }\n';
+
 export function servicesIn({ disk }: MemoryHost, directory = SERVICES): readonly string[] {
   return disk.derive(directory, () => [
     ...new Set(disk.list(directory).map((path) => path.replace(/\/.*/, ''))),
   ]);
 }
 
-export function treeOn({ disk }: MemoryHost): ServiceTree {
+export function treeOn({ disk }: MemoryHost, directory = SERVICES): ServiceTree {
   const fileAt = (path: string) =>
     ({
       kind: 'file',
@@ -37,7 +40,7 @@ export function treeOn({ disk }: MemoryHost): ServiceTree {
       isPrivate: false,
     }) as const;
   return Object.fromEntries(
-    disk.list(SERVICES).map((path) => [`services/${path}`, fileAt(`${SERVICES}/${path}`)]),
+    disk.list(directory).map((path) => [`services/${path}`, fileAt(`${directory}/${path}`)]),
   );
 }
 

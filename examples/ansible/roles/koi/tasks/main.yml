@@ -1,129 +1,76 @@
-- name: copy the package
-  ansible.builtin.copy:
-    src: "{{ koi_package }}"
-    dest: "/var/cache/{{ koi_package | basename }}"
-    mode: "0644"
-  register: koi_copy
-
-# With --check, a new package has not been copied, so the package manager could not read it.
-- name: install the package on Debian
-  ansible.builtin.apt:
-    deb: "/var/cache/{{ koi_package | basename }}"
-  when: koi_package.endswith('.deb') and not (ansible_check_mode and koi_copy is changed)
-
-- name: install the package on other systems
-  ansible.builtin.dnf:
-    name: "/var/cache/{{ koi_package | basename }}"
-    disable_gpg_check: true
-  when: koi_package.endswith('.rpm') and not (ansible_check_mode and koi_copy is changed)
-
-- name: check whether the host has a configuration
-  ansible.builtin.stat:
-    path: /etc/koi/koi.yaml
-  register: koi_configuration
-
-- name: end a check of a new host, since the other tasks need koi
-  ansible.builtin.meta: end_host
-  when: ansible_check_mode and not koi_configuration.stat.exists
-
-- name: check whether the host is a virtual machine
-  ansible.builtin.command: systemd-detect-virt --vm --quiet
-  register: koi_vm
+- name: run koi-setup on this machine
+  run_once: true
+  delegate_to: localhost
+  become: false
+  # Only `apply` changes anything outside the temporary directory.
   check_mode: false
-  changed_when: false
-  failed_when: false
+  vars:
+    koi_command: "{{ koi_setup or [koi_work.path + '/usr/lib/koi/node', koi_work.path + '/usr/lib/koi/koi-setup.js'] }}"
+    koi_arguments: "{{ [koi_directory or koi_work.path, '--package', koi_package, '-o', 'json'] + koi_options }}"
+    koi_environment: { PATH: "{{ koi_work.path }}/bin:{{ lookup('env', 'PATH') }}" }
+  block:
+    - name: make a temporary directory
+      ansible.builtin.tempfile: { state: directory }
+      register: koi_work
+      changed_when: false
 
-- name: make the CA and the configuration
-  ansible.builtin.command:
-    cmd: "koi-setup pki init --cluster {{ koi_cluster }} --name {{ koi_hosts[0] }} {{ koi_hosts | join(' ') }}"
-    creates: /etc/koi/pki/ca.pem
-  register: koi_ca
-  when: inventory_hostname == koi_hosts[0]
+    - name: prepare koi-setup and its files there
+      ansible.builtin.shell:
+        executable: /bin/bash
+        cmd: |
+          set -e -o pipefail
+          work={{ koi_work.path | quote }} package={{ koi_package | quote }} services={{ koi_services | quote }}
+          {% if not koi_setup and koi_package.endswith('.rpm') %}
+          rpm2cpio "$package" | cpio -id -D "$work"
+          {% elif not koi_setup %}
+          dpkg-deb -x "$package" "$work"
+          {% endif %}
+          chmod 700 "$work"
+          mkdir "$work/bin"
+          printf '#!/bin/sh\nexec %q -F %q "$@"\n' "$(command -v ssh)" "$work/ssh_config" >"$work/bin/ssh"
+          chmod +x "$work/bin/ssh"
+          cat >"$work/ssh_config"
+          echo {{ koi_description | to_json | quote }} >"$work/cluster.yaml"
+          if [ -n "$services" ]; then
+            ln -s "$(realpath -e "$services")" "$work/services"
+            ln -s "$(realpath "$services/../agents")" "$work/agents"
+          fi
+        stdin: "{{ lookup('template', 'ssh_config.j2') }}"
+      vars:
+        koi_description:
+          cluster: "{{ koi_cluster }}"
+          hosts: "{{ koi_hosts | reject('in', koi_witnesses) | list }}"
+          witnesses: "{{ koi_witnesses }}"
+          timing: "{{ koi_timing }}"
+          keepOtherSettings: true
+      changed_when: false
 
-# The other hosts get a copy of this file.
-- name: give a new cluster of virtual machines longer timeouts
-  ansible.builtin.lineinfile:
-    path: /etc/koi/koi.yaml
-    regexp: "^timing:"
-    line: "timing: virtual"
-  when:
-    - koi_ca is changed and koi_timing | length == 0
-    - 0 in ansible_play_hosts | map('extract', hostvars, ['koi_vm', 'rc'])
+    - name: compare the cluster with its description
+      ansible.builtin.command:
+        argv: "{{ koi_command + ['diff'] + koi_arguments }}"
+      environment: "{{ koi_environment }}"
+      register: koi_diff
+      changed_when: false
+      # Exit code 4: the cluster differs.
+      failed_when: koi_diff.rc not in [0, 4] or (koi_diff.stdout | from_json).obstacles | length > 0
 
-- name: check whether the host has its certificate
-  ansible.builtin.stat:
-    path: /etc/koi/tls/host.key
-  register: koi_key
+    - name: apply the description
+      ansible.builtin.command:
+        argv: "{{ koi_command + ['apply', '--yes'] + koi_arguments }}"
+      environment: "{{ koi_environment }}"
+      changed_when: false
+      when: not ansible_check_mode and (koi_diff.stdout | from_json).changes | length > 0
+  always:
+    - name: remove the temporary directory
+      ansible.builtin.file: { path: "{{ koi_work.path }}", state: absent }
+      changed_when: false
 
-- name: pack the host's configuration and certificate
-  ansible.builtin.shell:
-    cmd: "set -o pipefail; koi-setup pki bundle {{ inventory_hostname }} | base64"
-    executable: /bin/bash
-  delegate_to: "{{ koi_hosts[0] }}"
-  # Only one koi-setup at a time can use the directory of the CA.
-  throttle: 1
-  register: koi_bundle
-  changed_when: false
-  no_log: true
-  when: not koi_key.stat.exists
-
-- name: unpack them on the host
-  ansible.builtin.shell:
-    cmd: base64 --decode | tar -x -C /etc/koi
-    stdin: "{{ koi_bundle.stdout }}"
-  no_log: true
-  when: not koi_key.stat.exists
-
-- name: check whether the host has the CA
-  ansible.builtin.stat:
-    path: /etc/koi/pki
-  register: koi_pki
-
-- name: pack the CA
-  ansible.builtin.shell:
-    cmd: "set -o pipefail; tar -c -C /etc/koi pki | base64"
-    executable: /bin/bash
-  delegate_to: "{{ koi_hosts[0] }}"
-  register: koi_authority
-  changed_when: false
-  no_log: true
-  when: not koi_pki.stat.exists and inventory_hostname not in koi_witnesses
-
-- name: unpack it on the host
-  ansible.builtin.shell:
-    cmd: base64 --decode | tar -x -C /etc/koi
-    stdin: "{{ koi_authority.stdout }}"
-  no_log: true
-  when: koi_authority is not skipped
-
-- name: set the times
-  ansible.builtin.lineinfile:
-    path: /etc/koi/koi.yaml
-    regexp: "^timing:"
-    line: "timing: {{ koi_timing | to_json }}"
-  when: koi_timing | length > 0
-
-- name: copy the services
-  ansible.builtin.copy:
-    src: "{{ koi_services }}/"
-    dest: /etc/koi/services/
-    mode: preserve
-    directory_mode: "0755"
-  when: koi_services | length > 0 and inventory_hostname not in koi_witnesses
-
-- name: start the daemons
-  ansible.builtin.systemd:
-    name: "{{ item }}"
-    state: started
-    enabled: true
-  loop: "{{ ['koi-elector'] if inventory_hostname in koi_witnesses else ['koi-elector', 'koi-runner'] }}"
-
-- name: wait until the cluster has a leader
-  ansible.builtin.command: koi-admin get-cluster --check
-  register: koi_verdict
-  changed_when: false
-  # Exit code 3: there is no leader yet.
-  until: koi_verdict.rc != 3
-  retries: 30
-  delay: 1
-  failed_when: koi_verdict.rc == 3
+- name: report the changes on each host
+  ansible.builtin.debug:
+    msg: "{{ (koi_changes | map(attribute='title') | list) + (koi_lines if ansible_diff_mode else []) }}"
+  vars:
+    koi_changes: "{{ (koi_diff.stdout | from_json).changes | selectattr('hosts', 'contains', inventory_hostname) | list }}"
+    koi_files: "{{ koi_changes | map(attribute='files') | flatten | selectattr('host', 'eq', inventory_hostname) | list }}"
+    koi_lines: "{{ (koi_files | map(attribute='diff') | join).splitlines() }}"
+  when: koi_changes | length > 0
+  changed_when: true

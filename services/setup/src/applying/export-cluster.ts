@@ -1,0 +1,149 @@
+// `koi-setup export DIRECTORY`: writes the cluster.yaml and the services of a running cluster, without its secrets.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import { printAnswer } from '@koi/lib/terminal/answer';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
+import { confirmByTyping } from '@koi/lib/terminal/confirmation';
+import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { stringify } from 'yaml';
+import { secretsInText } from '../adding/check-privacy.ts';
+import { requireOtherDirectory, writeTree } from '../commands/fetch-services.ts';
+import {
+  type Member,
+  requireLeaderView,
+  type Survey,
+  type SurveyOptions,
+  survey,
+} from '../hosts/cluster-survey.ts';
+import type { Executor } from '../hosts/host-work.ts';
+import { SSH } from '../hosts/ssh-executor.ts';
+import { differingServices, withoutServices } from '../hosts/tree-changes.ts';
+import { contentOf, type HostSettings, settingsOfText } from '../own-host/host-settings.ts';
+import { spellTimes } from '../own-host/wanted-times.ts';
+import { CLUSTER_FILE } from './cluster-file.ts';
+import { servicesOf } from './description.ts';
+import { masterLast } from './plan.ts';
+import { withoutWebhooks } from './withheld-webhooks.ts';
+
+interface ExportOptions extends SurveyOptions {
+  readonly yes?: boolean;
+}
+
+const HEADER =
+  '# Compare the cluster with this directory by `koi-setup diff`, and change it by `koi-setup apply`.\n';
+
+const settingsOn = ({ facts }: Member) => withoutWebhooks(settingsOfText(facts.configText));
+
+const runsServices = ({ runners }: Cluster, { name }: Member) =>
+  runners.some((one) => one.name === name);
+
+/** Returns the text of the cluster.yaml. A setting that all hosts share is written once. */
+function clusterText({ via, members }: Survey, cluster: Cluster): string {
+  const { electors, timing, cluster: name } = via.config;
+  const all = members.map(settingsOn);
+  const pick = (settings: HostSettings, isShared: boolean) =>
+    contentOf(
+      Object.fromEntries(
+        Object.entries(settings).filter(
+          ([key, value]) => all.every((one) => deepEqual(one[key], value)) === isShared,
+        ),
+      ),
+    );
+  const rank = (host: Member) => [...electors, host].findIndex((one) => one.name === host.name);
+  const entriesOf = (hosts: readonly Member[]) =>
+    hosts
+      .toSorted((one, other) => rank(one) - rank(other))
+      .map((host) => {
+        const elector = electors.find((one) => one.name === host.name);
+        const address = (
+          elector ?? cluster.runners.find((one) => one.name === host.name)
+        )?.address.replace(/:42012$/, '');
+        const own = {
+          ...(elector === undefined && { vote: 'no' }),
+          ...pick(settingsOn(host), false),
+        };
+        return [
+          host.name,
+          Object.keys(own).length === 0 ? address : { ...(address && { address }), ...own },
+        ];
+      });
+  const runners = members.filter((host) => runsServices(cluster, host));
+  const witnesses = members.filter((host) => !runners.includes(host));
+  const watched = runners.filter(({ config }) => config.runner.watchdog !== undefined).length;
+  const { timing: others, ...shared } = pick(settingsOn(via), true);
+  const times = { ...spellTimes(timing), ...Object(others) };
+  const content = {
+    cluster: name,
+    hosts: new Map(entriesOf(runners) as [string, unknown][]),
+    ...(witnesses.length > 0 && {
+      witnesses: new Map(entriesOf(witnesses) as [string, unknown][]),
+    }),
+    timing: Object.keys(times).length === 1 ? times.preset : times,
+    ...([0, runners.length].includes(watched) && { watchdog: watched === 0 ? 'off' : 'on' }),
+    ...shared,
+  };
+  // This schema keeps every value as it is written.
+  return HEADER + stringify(content, { schema: 'failsafe', lineWidth: 0 });
+}
+
+/** Writes a directory that describes the cluster. It removes nothing there, and asks before it replaces a file. */
+export async function exportCluster(
+  executor: Executor,
+  session: CommandRun,
+  written: string,
+  options: ExportOptions,
+): Promise<undefined> {
+  const seen = await survey(session, executor, options);
+  const cluster = requireLeaderView(seen);
+  if (seen.absent.size > 0)
+    throw refused(
+      [...seen.absent.values()].join('\n'),
+      'the description needs the settings of all hosts: bring that host back, or remove it',
+    );
+  // The master has the services that are in use, unless it differs from the others on purpose.
+  const own = ({ config }: Member) => differingServices(config.runner.differs).length;
+  const [source] = masterLast(
+    seen.members.filter((host) => runsServices(cluster, host)),
+    cluster,
+  )
+    .toReversed()
+    .toSorted((one, other) => own(one) - own(other));
+  if (source === undefined) throw refused('no host runs koi-runner');
+  const [file, directory] = [resolve(written, CLUSTER_FILE), resolve(written, 'services')];
+  requireOtherDirectory(source, directory);
+  const [text, tree] = [clusterText(seen, cluster), await executor.download(source)];
+  const secret = [...servicesOf(tree).values()]
+    .filter((one) => secretsInText(one.text).credentials.length > 0)
+    .map(({ name }) => name);
+  const say = (step: string) => printAnswer(session, { step, command: null }, [step], 0);
+  try {
+    if (!options.yes && existsSync(file) && readFileSync(file, 'utf8') !== text)
+      await confirmByTyping(session, {
+        word: 'replace',
+        needs: 'replacing files',
+        risks: [`${relative('', file)} would be replaced, with its comments`],
+      });
+    mkdirSync(resolve(written), { recursive: true });
+    await writeTree(session, withoutServices(tree, secret), directory, source.name, options);
+    writeFileSync(file, text);
+  } catch (error) {
+    if (error instanceof Failure || !('syscall' in Object(error))) throw error;
+    throw refused(`cannot export into ${written}: ${messageOf(error)}`);
+  }
+  for (const name of secret)
+    say(
+      `warning: leaves out ${name}, because its check contains a secret: ` +
+        'move the check into a script on the hosts, and export again',
+    );
+  say(
+    `wrote ${join(written, CLUSTER_FILE)} and the services of ${source.name}: ` +
+      `to compare all hosts with them, run \`koi-setup diff ${written}\``,
+  );
+}
+
+/** Runs `koi-setup export` over ssh. */
+export const run: Run<ExportOptions> = (session, [directory = ''], options) =>
+  exportCluster(SSH, session, directory, options);

@@ -1,0 +1,85 @@
+// Decides whether a change on one host has left the cluster as well off as it was, so that the next host may follow.
+import { type Cluster, VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import type { Duration } from '@koi/lib/base/time';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { groupsIn, isHeard } from './cluster-survey.ts';
+import { SETTLES_IN, troubleOn, whyNoVote } from './host-readiness.ts';
+import type { Step, VerdictWait } from './host-work.ts';
+import type { Host } from './shell-host.ts';
+
+/** The leader's view may lag behind a change for so long. */
+const SEEN_IN: Duration = 2_000;
+
+/** Returns how bad the verdict is, from 0 for READY to the rank of an outage. */
+function rankOf({ verdict }: Cluster): VerdictImpact {
+  if (verdict === undefined || verdict.state === VerdictState.READY)
+    return VerdictImpact.UNSPECIFIED;
+  return verdict.state === VerdictState.BLOCKED ? verdict.impact : VerdictImpact.NOT_SERVING;
+}
+
+/** Returns the step that waits until the verdict is as good as `before`, after a change on the host `name`. */
+export function awaitVerdict(
+  via: Host,
+  before: Cluster,
+  name: string,
+  more: Pick<VerdictWait, 'tried' | 'acceptsNewChecks'> = {},
+): Step {
+  const title = `checks that the verdict is no worse after the change on ${name}`;
+  return { kind: 'await-verdict', host: via, before, name, ...more, title };
+}
+
+function whyDaemonMissing(before: Cluster, cluster: Cluster): string | undefined {
+  const runner = before.runners.find(
+    ({ name }) => isHeard(before, name, 'runner') && !isHeard(cluster, name, 'runner'),
+  );
+  if (runner !== undefined) return `koi-runner on ${runner.name} is not responding`;
+  return before.electors
+    .filter(({ name }) => whyNoVote(before, name) === undefined)
+    .map(({ name }) => whyNoVote(cluster, name))
+    .find(Boolean);
+}
+
+/**
+ * Returns what is wrong with the changed services on the hosts that have them already. This does not depend on the
+ * earlier verdict, which an interrupted command may have made worse. During an outage the change may be the repair.
+ */
+function whyTrialFails({ tried, before }: VerdictWait, cluster: Cluster): string | undefined {
+  if (tried === undefined || rankOf(before) === VerdictImpact.NOT_SERVING) return undefined;
+  return cluster.verdict?.findings.find(
+    ({ host, service, check }) =>
+      tried.hosts.includes(host) && tried.services.includes(service) && check !== 'has-listener',
+  )?.cause;
+}
+
+function whyWorse(wait: VerdictWait, cluster: Cluster, waited: Duration): string | undefined {
+  const { before, name, tried, acceptsNewChecks } = wait;
+  const { findings = [], reason } = cluster.verdict ?? {};
+  if (rankOf(cluster) <= rankOf(before)) return undefined;
+  // A server listens on a changed address only after the restart that follows the copy.
+  if (tried && findings.length > 0 && findings.every(({ check }) => check === 'has-listener'))
+    return undefined;
+  const works =
+    rankOf(cluster) < VerdictImpact.NOT_SERVING &&
+    troubleOn(cluster, name, []) === undefined &&
+    groupsIn(cluster).every(({ replicated }) =>
+      replicated.every(({ inSync }) => inSync.length > 1),
+    );
+  return acceptsNewChecks && works && waited >= SETTLES_IN
+    ? undefined
+    : `the verdict is worse than before: ${reason}`;
+}
+
+/** Returns why the next host has to wait, or undefined if it may follow. Throws if waiting has not helped. */
+export function whyVerdictWaits(wait: VerdictWait, cluster: Cluster, waited: Duration) {
+  const cause =
+    whyDaemonMissing(wait.before, cluster) ??
+    whyTrialFails(wait, cluster) ??
+    whyWorse(wait, cluster, waited);
+  if (cause !== undefined && waited >= 2 * SETTLES_IN)
+    throw refused(
+      `koi has stopped after the change on ${wait.name}, because ${cause}`,
+      ...(cluster.verdict?.remedy ? [cluster.verdict.remedy] : []),
+      'the remaining hosts are unchanged. Correct the mistake, and run the same command again',
+    );
+  return cause ?? (waited < SEEN_IN ? 'the verdict is no worse so far' : undefined);
+}
