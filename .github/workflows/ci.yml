@@ -39,6 +39,7 @@ jobs:
           - systemd
           - existing-servers
           - packages
+          - applying
           - guides
           - applications
           - operation

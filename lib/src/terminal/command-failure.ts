@@ -10,8 +10,6 @@ export const EXIT = {
   USAGE: 2,
   /** No elector answers, or nobody leads. */
   UNREACHABLE: 3,
-  /** `koi-setup diff` has found a difference. */
-  DIFFERS: 4,
   /** A bug in koi, reported by lib/src/daemon/uncaught-error.ts. */
   FAULT: 70,
   /** Refused for now: the same command may succeed later. It is EX_TEMPFAIL of sysexits.h. */
@@ -22,7 +20,10 @@ export const EXIT = {
   CANNOT_TELL: 255,
 } as const;
 
-export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
+/** The exit code with which `koi-setup diff` reports a difference. */
+export const EXIT_DIFFERS = 4;
+
+export type ExitCode = (typeof EXIT)[keyof typeof EXIT] | typeof EXIT_DIFFERS;
 
 /**
  * What has become of the change that a failed command has requested. `unknown`: it may have taken effect. `complete`:

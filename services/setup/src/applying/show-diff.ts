@@ -1,6 +1,6 @@
 // `koi-setup diff`: prints the plan of `apply`, for people or as JSON.
 import { printAnswer } from '@koi/lib/terminal/answer';
-import { EXIT, type ExitCode } from '@koi/lib/terminal/command-failure';
+import { EXIT, EXIT_DIFFERS, type ExitCode } from '@koi/lib/terminal/command-failure';
 import { type Page, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { pageOfDiffs } from '../hosts/file-diff.ts';
@@ -61,7 +61,7 @@ export async function showDiff(
     `   ${remedy}`,
   ]);
   printAnswer(session, answerOf(plan), [...pageOf(plan), ...refusals]);
-  return hasDrift(plan) ? EXIT.DIFFERS : EXIT.DONE;
+  return hasDrift(plan) ? EXIT_DIFFERS : EXIT.DONE;
 }
 
 /** Runs `koi-setup diff` over ssh. */

@@ -302,12 +302,15 @@ async function planCopy(
   const digest = offer.digest ?? (await executor.digest(via, [source.directory, ...agents]));
   const names = targets.map(({ host }) => host.name);
   const gate = (index: number): readonly Step[] => {
-    if (!scope || deletes || index === names.length - 1) return [];
+    if (!scope || index === names.length - 1) return [];
     const hosts = all
       .map(({ host }) => host.name)
       .filter((name) => !names.slice(index + 1).includes(name));
     return [
-      awaitVerdict(via, cluster, names[index] ?? '', { tried: { services: scope.changed, hosts } }),
+      awaitVerdict(via, cluster, names[index] ?? '', {
+        tried: { services: scope.changed, hosts },
+        mayWorsen: deletes,
+      }),
     ];
   };
   return [

@@ -143,6 +143,8 @@ export type VerdictWait = On<
     name: string;
     /** The changed services, and the hosts that have them by now. Nothing may be wrong with them there. */
     tried?: { readonly services: Names; readonly hosts: Names };
+    /** The change removes a service, which may make the verdict worse on purpose. */
+    mayWorsen?: boolean;
     /** After an upgrade: a worse verdict is accepted if all services work, since the new version may check more. */
     acceptsNewChecks?: boolean;
   }

@@ -22,7 +22,7 @@ export function awaitVerdict(
   via: Host,
   before: Cluster,
   name: string,
-  more: Pick<VerdictWait, 'tried' | 'acceptsNewChecks'> = {},
+  more: Pick<VerdictWait, 'tried' | 'mayWorsen' | 'acceptsNewChecks'> = {},
 ): Step {
   const title = `checks that the verdict is no worse after the change on ${name}`;
   return { kind: 'await-verdict', host: via, before, name, ...more, title };
@@ -54,7 +54,7 @@ function whyTrialFails({ tried, before }: VerdictWait, cluster: Cluster): string
 function whyWorse(wait: VerdictWait, cluster: Cluster, waited: Duration): string | undefined {
   const { before, name, tried, acceptsNewChecks } = wait;
   const { findings = [], reason } = cluster.verdict ?? {};
-  if (rankOf(cluster) <= rankOf(before)) return undefined;
+  if (wait.mayWorsen || rankOf(cluster) <= rankOf(before)) return undefined;
   // A server listens on a changed address only after the restart that follows the copy.
   if (tried && findings.length > 0 && findings.every(({ check }) => check === 'has-listener'))
     return undefined;

@@ -32,7 +32,7 @@ test('an empty database next to one with data is created only if it is named', a
   const [filled, text] = [withServers(server(SHOP)), `${POSTGRESQL}cluster: 15/new\nport: 5433\n`];
   const { failure, world } = await addDescribed(filled, text);
   t.regex(failure, /would start with an empty database, next to one that has data.*--create shop/s);
-  t.deepEqual(world.moments.trace, []);
+  t.deepEqual(world.moments.trace, ['try-port on a', 'try-port on b']);
   t.is((await addDescribed(filled, text, true)).failure, '');
 });
 

@@ -12,8 +12,8 @@ import type { CheckResult, OtherDatabases, PastFailure } from '../facts/input.ts
 import { checkTimesOf, isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
-import { withLastLine } from './script-outcome.ts';
 import { shortWaitOf } from './promotion-times.ts';
+import { withLastLine } from './script-outcome.ts';
 import type { Service } from './service.ts';
 import type { Supervision } from './supervision.ts';
 import { isApplication } from './user-services.ts';
