@@ -79,14 +79,19 @@ const OWN = {
   timing: value.optionalSection(unchecked(SECTION_KEYS.timing)),
 };
 
+const isList = (input: unknown): input is string[] =>
+  Array.isArray(input) && input.every((name) => typeof name === 'string');
+
 /** Returns a schema for hosts by their names. A list of names is short for hosts without settings. */
 const hostsWith = <Entry extends v.GenericSchema>(entry: Entry) =>
   v.pipe(
     v.unknown(),
+    v.check(
+      (input) => !isList(input) || new Set(input).size === input.length,
+      'lists a host twice',
+    ),
     v.transform((input) =>
-      Array.isArray(input) && input.every((name) => typeof name === 'string')
-        ? Object.fromEntries(input.map((name) => [name, null]))
-        : (input ?? {}),
+      isList(input) ? Object.fromEntries(input.map((name) => [name, null])) : (input ?? {}),
     ),
     value.sectionOf(
       v.pipe(v.string(), v.regex(NAME_PATTERN, 'is not a valid host name')),
@@ -174,6 +179,12 @@ export function parseClusterFile(text: string, file: string): ClusterFile {
       source.has([list, name, ...path]) ? [list, name, ...path] : path;
     const [secret] = inlineWebhooks(settings);
     if (secret !== undefined) throw fail(placeOf(['notify', secret]), NO_SECRET);
+    // koi.yaml would take both for the relative path of a program.
+    if (/^(none$|https?:)/i.test(String(settings['notify'])))
+      throw fail(
+        placeOf(['notify']),
+        'must be off, the path of a program, or like { people: "file:/etc/koi/webhook" }',
+      );
     const { runner } = checkedConfig({ name, electors, times, settings }, (path, mistake) =>
       source.atValue(placeOf(path), mistake),
     );

@@ -140,6 +140,8 @@ for (const [title, text, message] of [
     `${HOSTS}notify: { people: "https://example.org/x" }\n`,
     /yaml:4:11: notify\.people: must not contain/,
   ],
+  ['a host that is listed twice', HOSTS.replace('a, b', 'a, a'), /2:8: hosts: lists a host twice/],
+  ['a word in place of a receiver', `${HOSTS}notify: none\n`, /4:1: notify: must be off/],
   ['an empty file', '', /cluster: is missing/],
   [
     "another cluster's name",
