@@ -1,8 +1,7 @@
 summary: PostgreSQL with streaming replication, with the primary on the master
 description: |
   The servers on the other hosts are standbys. If the primary fails, a standby that has every confirmed commit takes
-  over. In the manual, guides/postgresql.md explains the installation, and reference/postgresql.md describes the
-  guarantees and limits.
+  over. In the manual, guides/postgresql.md explains the installation and the limits.
 
   The server is started by koi instead of the distribution's service, and uses its existing configuration. koi adds
   rules to pg_hba.conf that allow its database role, `koi`, to connect only from the cluster's hosts.

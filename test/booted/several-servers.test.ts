@@ -1,4 +1,4 @@
-// Tests the last section of docs/guides/postgresql.md: two PostgreSQL servers in two groups, with one primary on each
+// Tests a section of docs/guides/postgresql.md: two PostgreSQL servers in two groups, with one primary on each
 // host. Each has a writer through a power cut, a major upgrade of only one of them, and a hand-back of the other.
 import { cpSync } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -19,7 +19,7 @@ test('it names every check', (t) => {
 });
 
 test('it names every setting that koi decides', (t) => {
-  const page = new MarkedPage('reference/postgresql.md').text;
+  const page = new MarkedPage('guides/postgresql.md').text;
   const names = [...FIXED.keys(), ...DEFAULTS.keys(), ...HOST_SETTINGS];
   t.deepEqual(
     names.filter((name) => !new RegExp(`\`${name}[\` ]`).test(page)),
