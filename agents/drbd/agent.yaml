@@ -6,7 +6,7 @@ description: |
 
   `koi-setup add-service drbd` creates the volume, and writes the service's koi-service.yaml for you. Give the service
   a lower priority than the application, so that the volume is mounted first. In the manual, guides/drbd.md shows the
-  steps, and reference/drbd.md describes the rules and limits.
+  steps, and describes the rules and limits.
 settings:
   device:
     summary: the block device that holds each host's copy; it must have the same name on both hosts

@@ -1,7 +1,7 @@
 summary: MariaDB with replication, with the only writable server on the master
 description: |
   The servers on the other hosts are standbys. If the primary fails, a standby that has every confirmed commit takes
-  over. In the manual, guides/mysql.md explains the installation, and reference/mysql.md describes the guarantees and
+  over. In the manual, guides/mysql.md explains the installation, and describes the guarantees and
   limits.
 settings:
   first-host:

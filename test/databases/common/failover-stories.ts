@@ -24,7 +24,7 @@ async function survive(
   const lost = await cluster.lost();
   const elections = (await cluster.koi.until('an elector leads', () => true)).epoch - epoch;
   t.log(`${Math.round(cluster.writer.gapSince(since))} ms without a row, elections: ${elections}`);
-  // A failed master of Redis may lose what no replica had yet (docs/reference/redis.md). So may one that has lost its
+  // A failed master of Redis may lose what no replica had yet (docs/guides/redis.md). So may one that has lost its
   // lease on a busy machine. All hosts have had the rows from before the story.
   const hasFailed = (host: string) => elections > 1n || (kind === 'failure' && host === master);
   if (cluster.database.waitingCommits === undefined)

@@ -1,4 +1,4 @@
-// Tests that Redis under koi keeps its data through failures, as far as docs/reference/redis.md promises that.
+// Tests that Redis under koi keeps its data through failures, as far as docs/guides/redis.md promises that.
 import { testFailovers } from './failover-stories.ts';
 import { redis } from './redis.ts';
 

@@ -1,4 +1,4 @@
-// Mutants that break the rules with which Redis' agent guards data. `Redis` stands for docs/reference/redis.md.
+// Mutants that break the rules with which Redis' agent guards data. `Redis` stands for docs/guides/redis.md.
 import { agent, editorOf, type Mutant } from './mutant.ts';
 
 const stop = agent('redis/core/stop-rules.ts');

@@ -1,4 +1,4 @@
-// Checks what docs/reference/redis.md guarantees about the writes that koi's masters have acknowledged.
+// Checks what docs/guides/redis.md guarantees about the writes that koi's masters have acknowledged.
 import type { Simulation } from '../simulation/simulation.ts';
 import { countOf, firstMissing, type Keys } from './redis-keys.ts';
 import type { RedisServer } from './redis-server.ts';

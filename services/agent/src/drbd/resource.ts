@@ -205,7 +205,7 @@ export class Resource {
     const { device, volume } = this.#settings;
     const renamed =
       `If the disk has another name now, \`blkid --uuid ${volume}\` shows it: ` +
-      'see "Device names" in reference/drbd.md';
+      'see "Device names" in guides/drbd.md';
     if (statSync(device, { throwIfNoEntry: false })?.isBlockDevice() !== true)
       throw new Error(
         `${device} is missing, or is not a block device: activate or replace the disk. ${renamed}`,

@@ -14,7 +14,7 @@ export const TAKEOVER_LIMIT: Duration = 13_000;
 /** A client that waits for longer counts as stopped. */
 const UNNOTICED_PAUSE: Duration = 1_000;
 
-/** What docs/reference/redis.md allows Redis to lose: the last second, and with a cut cable all until its demotion. */
+/** What docs/guides/redis.md allows Redis to lose: the last second, and with a cut cable all until its demotion. */
 const REDIS_UNSENT: Duration = 1_000;
 const REDIS_LEASE: Duration = 1_600;
 const REDIS_DEMOTION: Duration = 300;

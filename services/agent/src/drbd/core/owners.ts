@@ -124,7 +124,7 @@ export function ownerFault(strangers: readonly Owner[], isMaster: boolean): stri
     : 'different or missing, so the application could not use its files here. Install the application if it is missing';
   return (
     `on the volume, ${facts.join(' and ')}. On this host, the IDs are ${effect}, ` +
-    `and run ${commands.join(' and ')}. If an ID is already in use, see "Users and groups" in reference/drbd.md`
+    `and run ${commands.join(' and ')}. If an ID is already in use, see "Users and groups" in guides/drbd.md`
   );
 }
 
@@ -135,6 +135,6 @@ export function rangeFault([range]: readonly OwnerRange[]): string | undefined {
   return (
     `the ${table === 'group' ? 'groups' : 'users'} with IDs from ${from} to ${to} differ from the master's, ` +
     `and some of them own files on the volume. Compare the output of \`getent ${table}\` on both hosts, ` +
-    'and see "Users and groups" in reference/drbd.md'
+    'and see "Users and groups" in guides/drbd.md'
   );
 }
