@@ -1,20 +1,10 @@
 summary: a DNS name that points to the master
 description: |
-  The master publishes its addresses under the name, by sending dynamic updates (RFC 2136) to the zone's primary name
-  server. The updates are signed with a TSIG key.
+  The master sends signed dynamic updates (RFC 2136) to the zone's primary name server. A TXT record, `_koi.NAME`,
+  marks the name as koi's, and makes the server reject a late update from a former master. While there is no master,
+  the name keeps pointing to the last one.
 
-  A TXT record, `_koi.NAME`, says who owns the name, and stores the master's epoch, a number that goes up with each
-  new master. Each update is conditional on this record being unchanged since it was read, so the server rejects a
-  late update from a former master. koi never changes a name that it does not own.
-
-  The master looks up the name at regular intervals, and corrects it if it is wrong. The standbys regularly test that
-  their key is allowed to change it. If either of these fails, or the name server does not respond, koi reports a
-  failed check: `dns-name` on the master, or `serves-same-clients` on a standby. The host itself does not fail, and
-  promotions and demotions never wait for the name server. While there is no master, the name keeps pointing to the
-  last one.
-
-  The agent needs `dig` and `nsupdate`, from the package bind9-dnsutils. guides/dns.md shows how to configure BIND and
-  Knot.
+  The agent needs the package bind9-dnsutils. In the manual, guides/dns.md shows how to configure BIND and Knot.
 settings:
   name:
     summary: the fully qualified name that clients use

@@ -1,12 +1,8 @@
 summary: a directory on a disk that DRBD mirrors to a second host, so that no synced write is lost
 description: |
-  The master mounts the volume, and each write waits until it has reached both hosts. If the standby is unavailable,
-  the master continues on its own, but only after the electors (the hosts that vote) have recorded that the standby is
-  no longer in sync. Use this agent for SQLite, Git, mail and other data that must stay consistent.
-
-  `koi-setup add-service drbd` creates the volume, and writes the service's koi-service.yaml for you. Give the service
-  a lower priority than the application, so that the volume is mounted first. In the manual, guides/drbd.md shows the
-  steps, and describes the rules and limits.
+  Use this agent for SQLite, Git, mail and other data that must stay consistent. Give the service a lower priority
+  than the application, so that the volume is mounted first. In the manual, guides/drbd.md shows how to create the
+  volume, and describes the limits.
 settings:
   device:
     summary: the block device that holds each host's copy; it must have the same name on both hosts

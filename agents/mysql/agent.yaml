@@ -1,8 +1,7 @@
 summary: MySQL with replication, with the only writable server on the master
 description: |
-  The servers on the other hosts are standbys. If the primary fails, a standby that has every confirmed commit takes
-  over. In the manual, guides/mysql.md explains the installation, and describes the guarantees and
-  limits.
+  If the primary fails, a standby that has every confirmed commit takes over. In the manual, guides/mysql.md explains
+  the installation and the limits.
 settings:
   first-host:
     summary: the host that starts out as the primary; all other hosts copy its data

@@ -1,40 +1,22 @@
 summary: an OCF agent from the package resource-agents, as used by Pacemaker
 description: |
   An ordinary OCF agent runs only on the master: koi calls its start action to promote the service, and its stop
-  action to demote it. A promotable agent runs on every host.
+  action to demote it. After the stop action, koi kills any processes that remain. A promotable agent runs on every
+  host. koi then prefers the host with the higher promotion score, and never promotes one whose score is negative or
+  has been deleted.
 
-  Each action uses the timeout from the agent's metadata, unless koi-service.yaml or koi.yaml sets a different one. If
-  the master loses its lease, however, stop and demote have only about 0.7 s. koi warns if either of them takes longer
-  than `demoteGrace`.
+  Each action uses the timeout from the agent's metadata, unless you set a different one. If the master loses its
+  lease, however, stop and demote have only about 0.7 s.
 
-  koi does not provide everything that Pacemaker does:
-  - There are no node or cluster attributes (`crm_attribute`, `attrd_updater`), apart from the promotion score.
-  - An agent cannot query the state of other hosts (`crm_mon`, `crm_node`).
-  - An agent is notified only of its own demotion and of a new master.
+  koi has no node or cluster attributes apart from the promotion score, and an agent cannot query the state of other
+  hosts. It therefore cannot promote the agents `pgsql`, `galera`, `mariadb`, `mysql`, `redis` and `rabbitmq-cluster`.
 
-  The OCF agents `pgsql`, `galera`, `mariadb`, `mysql`, `redis` and `rabbitmq-cluster` need more than this, so koi
-  cannot promote them.
+  Killing processes does not release a mount or a volume group. So if you use `Filesystem`, `LVM-activate` or a
+  similar agent, each possible master needs a watchdog or a fence hook. If something else still uses the disk in a
+  switchover, `Filesystem` tries to unmount it for about 30 s before koi gives up.
 
-  With a promotable agent, a host cannot become master if its promotion score is negative, or if the agent has deleted
-  the score. A score that was never set counts as 0. Between two hosts, koi chooses the one with the higher score.
-
-  After stopping an agent that runs only on the master, koi kills any processes that remain from its start action,
-  such as the workers of `anything`. That includes the login sessions that the action has opened with `su`, unless
-  their processes have dropped both their environment and their inherited files. With a promotable agent, koi trusts
-  the result of the demote action, as Pacemaker does.
-
-  Killing processes does not release a mount, a volume group, an array or an export. So if you use `Filesystem`,
-  `LVM-activate` or a similar agent, each possible master needs a working watchdog or a fence hook. Otherwise
-  `koi-setup add-service` refuses the service, and koi is not READY. To set up a watchdog, run `koi-setup watchdog`.
-
-  Only after the services above a disk have stopped does it show whether something else still uses the disk, such as a
-  loop device. `Filesystem` then tries to unmount it for about 30 s in all, and koi gives the switchover up.
-
-  koi also warns if you manage a DRBD resource through an OCF agent, because it does not protect that resource's data.
-  A secondary with outdated data still reports UpToDate, so koi might promote it. Use koi's own `drbd` agent instead.
-
-  For IP addresses, koi's `virtual-ip` agent is faster than IPaddr2. For systemd units, its `systemd-unit` agent is
-  faster than any OCF agent.
+  Prefer koi's own agents for IP addresses and systemd units, because they are faster. Use its `drbd` agent too,
+  because with an OCF agent koi might promote a DRBD secondary that has outdated data.
 settings:
   resource-agent:
     summary: the provider and name of the OCF agent, as they appear under /usr/lib/ocf/resource.d

@@ -1,10 +1,7 @@
 summary: PostgreSQL with streaming replication, with the primary on the master
 description: |
-  The servers on the other hosts are standbys. If the primary fails, a standby that has every confirmed commit takes
-  over. In the manual, guides/postgresql.md explains the installation and the limits.
-
-  The server is started by koi instead of the distribution's service, and uses its existing configuration. koi adds
-  rules to pg_hba.conf that allow its database role, `koi`, to connect only from the cluster's hosts.
+  If the primary fails, a standby that has every confirmed commit takes over. In the manual, guides/postgresql.md
+  explains the installation and the limits.
 settings:
   first-host:
     summary: the host that starts out as the primary; all other hosts copy its data

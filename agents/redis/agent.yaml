@@ -1,9 +1,7 @@
 summary: Redis or Valkey with replicas, with the only writable server on the master
 description: |
-  The servers on the other hosts are replicas. If the master fails, the replica with the most data takes over. In the
-  manual, guides/redis.md explains the installation, and describes which writes a failure can lose.
-
-  The server is started by koi instead of systemd, and uses its existing configuration.
+  If the master fails, the replica with the most data takes over. In the manual, guides/redis.md explains the
+  installation, and which writes can be lost.
 settings:
   password-file:
     summary: |

@@ -1,73 +1,30 @@
 summary: IP addresses that only the master has
 description: |
-  koi adds the addresses to the interface when the host is promoted. It removes them when the host is demoted, even if
-  the configuration has changed in the meantime. Each step takes about 10 ms. The new master announces the addresses
-  with gratuitous ARP and unsolicited neighbour advertisements, and repeats these a few times over the next four
-  seconds.
+  koi adds the addresses when the host is promoted, and removes them when it is demoted. The new master announces them
+  with gratuitous ARP and unsolicited neighbour advertisements. Before that, it probes the network, and declines to
+  become master if a machine outside the cluster is using an address. The master fails if its interface has no carrier
+  for as long as a lease lasts.
 
-  Clients of the old master have to reconnect. So that they notice this quickly, koi keeps a list of the master's TCP
-  connections, and the new master sends a packet on each of them. When the client replies, its connection is reset.
-  The new master keeps trying for 30 s. A master that is stopped or shut down resets its own connections, because
-  there may be no other host to take over.
+  So that clients reconnect quickly, koi keeps a list of the master's TCP connections, and the new master resets them.
+  A client that koi misses hangs until it sends its next packet or times out. That can happen in these cases:
+  - The connection is half-closed, goes to a container's published port, or is only about a second old.
+  - The list is full. It holds at most 8,192 connections from 1,024 client addresses.
+  - All electors have restarted, so the list is lost.
+  - A firewall drops koi's packet, or a master that is shutting down does not receive the client's reply, as with BGP.
 
-  If a connection is not reset in this way, the client hangs until it sends its next packet or keepalive, or until it
-  times out. This can happen in the following cases:
-  - The connection is half-closed, goes to a container's published port, or was made to an earlier master than the one
-    that has just been replaced.
-  - The connection is too new to be on koi's list. It takes up to a second to get there, plus another second for every
-    2,000 TCP sockets on the master, counting those that were closed in the last minute.
-  - koi's list of connections is full. It holds at most 8,192 connections from 1,024 client addresses, and an address
-    counts once for each server port that it uses.
-  - All electors (the hosts that vote) have restarted, so the list is lost.
-  - A host becomes master again within minutes, and the client has reused the port of an earlier connection that is
-    still closing on that host.
-  - A master is shutting down, and the client's reply does not reach it within a second. If you route the address with
-    BGP, the reply never reaches that host.
-  - A firewall drops the packet. Linux's firewall and Docker's NAT on the client's host both let it through.
-
-  If another program removes one of the addresses from the master, koi adds it again at the next status check.
-
-  A former master that resumes after a pause still has the addresses until koi removes them, and can attract traffic
-  from its neighbours in the meantime. To correct this, the current master announces an address again within a second
-  if another host uses it or a neighbour asks for it, and every 10 s in any case. On a switch with MLD snooping, the
-  correction can take the full 10 s for IPv6.
-
-  To make sure that only the latest master announces the addresses, the hosts compare their epochs (a number that goes
-  up with each new master) in broadcast frames of EtherType 0x88b5. If your switch drops these frames, both hosts may
-  announce the addresses until the old master's lease expires.
-
-  On `lo` or a dummy interface, koi sends no probes or announcements. To route such an address with BGP, see
-  guides/bgp.md in the manual.
-
-  If the addresses have to be moved through your hosting provider's API, set `provider` to a program that does this,
-  as described in guides/hosters.md. koi then does not probe the network to see whether an address is in use.
-
-  If you change the list of addresses, the master adds the new ones and removes the obsolete ones, without touching
-  the rest. If it cannot take one of the new addresses, it changes nothing, and its `addresses` check fails.
+  The hosts agree on the latest master in broadcast frames of EtherType 0x88b5. If your switch drops these frames, two
+  hosts may announce the addresses until the old master's lease expires.
 
   A database of the same group that is configured for localhost also listens on the addresses, from its next restart
-  on. If the other services in the group are all databases that koi manages, one of them must listen on the address.
-  Otherwise the `has-listener` check fails, unless you set `foreign-listener`.
+  on. If the group's other services are all databases and none of them listens there, the `has-listener` check fails,
+  unless you set `foreign-listener`. Other programs must listen on all addresses if they start before this service,
+  unless you set net.ipv4.ip_nonlocal_bind.
 
-  Do not list a host's own address. koi never adds or removes such an address, and reports it as a problem. When koi
-  removes one of its addresses, the other addresses on the interface stay in place, whether or not
-  `promote_secondaries` is set.
+  If you change the list of addresses, the master applies the change without touching the other addresses. Do not list
+  a host's own address.
 
-  A host cannot become master if its interface is missing, has no carrier, or lacks IPv6 when one of the addresses
-  needs it. Its `interface` check then fails. The master fails if its interface has no carrier for as long as a lease
-  lasts.
-
-  If the master's interface is renamed, its addresses stay on it, and koi still removes them at a demotion. The
-  `addresses` check fails until you correct the `interface` setting or restore the name.
-
-  Before a host takes an address, it probes the network for 0.1 s to see whether the address is in use. If a machine
-  outside the cluster is using it, the host declines to become master, and reports which machine that is.
-
-  The agent needs `ip` (iproute2) and perl, which are installed on every Debian system.
-
-  If this service has a higher priority than the services that listen on its addresses, koi adds the addresses after
-  promoting those services, and removes them before demoting those services. The programs then start before the host
-  has the addresses, so either they must listen on all addresses, or you must set net.ipv4.ip_nonlocal_bind.
+  On `lo` or a dummy interface, koi sends no probes or announcements. In the manual, guides/bgp.md shows how to route
+  such an address, and guides/hosters.md how to move one through a hosting provider's API.
 settings:
   interface:
     summary: the network interface to add the addresses to
