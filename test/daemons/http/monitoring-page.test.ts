@@ -1,4 +1,4 @@
-// Tests the examples of the two pages on monitoring: koi, HAProxy and Prometheus accept them.
+// Tests the examples of the page on monitoring: koi, HAProxy and Prometheus accept them.
 
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,10 +11,10 @@ import test, { type ExecutionContext } from 'ava';
 import { emptyView } from '../../../services/elector/src/io/admin/admin-stage.fixture.ts';
 import { noticeForPeople } from '../../../services/elector/src/io/notify/notice.ts';
 
-const page = ['operation', 'reference']
-  .map((part) => new URL(`../../../docs/${part}/monitoring.md`, import.meta.url))
-  .map((file) => readFileSync(file, 'utf8'))
-  .join('');
+const page = readFileSync(
+  new URL('../../../docs/operation/monitoring.md', import.meta.url),
+  'utf8',
+);
 
 /** The code blocks of the page that contain a word. */
 function blocksWith(word: string): readonly string[] {

@@ -2,7 +2,7 @@
 import type { WallTime } from '@koi/lib/base/time';
 import type { Impact } from '@koi/lib/protocol/verdict-impact';
 
-/** Programs read these names, so a name never gets another meaning. docs/reference/monitoring.md explains each. */
+/** Programs read these names, so a name never gets another meaning. docs/operation/monitoring.md explains each. */
 export type ReasonCode =
   | 'no-leader'
   | 'maintenance'
