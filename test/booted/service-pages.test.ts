@@ -111,7 +111,11 @@ here('a unit runs on the master alone, and elsewhere when it has failed', async 
   await desk.host('a').type(`koi-admin promote ${other} --wait`);
   t.deepEqual(await untilSucceeds(other, 'pidof nginx'), [other]);
   await desk.untilReady();
-  await desk.host(other).type('systemctl kill --signal=KILL nginx');
+  // koi restarts the unit in place after each of the first three crashes.
+  for (const _ of [1, 2, 3, 4]) {
+    await untilSucceeds(other, `pidof nginx && koi-admin local | grep -E 'nginx +promoted'`);
+    await desk.host(other).type('systemctl kill --signal=KILL nginx; sleep 1');
+  }
   t.deepEqual(await untilSucceeds(master, 'pidof nginx'), [master]);
   await desk.host('a').type(`koi-admin recover ${other}`);
 });

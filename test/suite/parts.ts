@@ -185,7 +185,8 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
   ),
   part(
     'applying',
-    'a cluster in Git, and an upgrade from the last release by apply, on booted hosts',
+    'apply with random descriptions, and on booted hosts',
+    lane('computing', 'test/programs/setup/applying/random-descriptions'),
     lane('booting', 'test/booted/{applied-upgrade,cluster-in-git}'),
   ),
   part(

@@ -15,7 +15,6 @@ import { init } from '../commands/init.ts';
 import { removeHost } from '../commands/remove-host.ts';
 import { prepare as prepareTimes } from '../commands/set-times.ts';
 import { prepare as prepareWatchdog } from '../commands/set-watchdog.ts';
-import { isHeard } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, interpreterOn } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
@@ -255,9 +254,13 @@ export async function carryOut(change: Change, context: Context): Promise<void> 
   await runCommand(change, context);
   if (change.kind !== 'add-host' && change.kind !== 'remove-host') return;
   // These commands may end with a restart of all runners, and the next one refuses while a runner is silent.
-  const runners = context.hosts
-    .map(({ name }) => name)
-    .filter((name) => isHeard(context.cluster, name, 'runner'));
+  const { changes } = context.plan;
+  const later = changes
+    .slice(changes.indexOf(change) + 1)
+    .filter(({ kind }) => kind === 'add-host');
+  const runners = (context.goal.description?.hosts ?? [])
+    .filter(({ name, isWitness }) => !isWitness && !later.some(({ hosts }) => hosts.includes(name)))
+    .map(({ name }) => name);
   const title = 'waits until all runners respond';
   await take(context, [{ kind: 'await-maintenance', host: viaOf(context), runners, title }]);
 }

@@ -82,6 +82,7 @@ const LINES: Lines = {
       // Only a failure shows this, and dpkg prints its causes on both outputs.
       `{ ${INSTALLERS[format]}; } >&2`,
       `echo $(sha256sum <${PACKAGE}${format} | cut -c 1-64) $(koi-setup --version) >${INSTALLED}`,
+      `sync ${INSTALLED}`,
       `rm -r ${PACKAGE}*`,
     );
     return `${on(host, line)} <${words(file)}`;

@@ -77,7 +77,7 @@ export const FILE_ACTIONS: Twins = {
     shell.effect('the installation', () => disk.store(PROGRAM, VERSION));
     if (!existsSync(file)) return;
     const installed = `${hash('sha256', readFileSync(file))} ${VERSION}`;
-    shell.effect('recording the package', () => disk.write(INSTALLED, installed));
+    shell.effect('recording the package', () => disk.store(INSTALLED, installed));
   },
   'create-cluster'(shell, { nodes }) {
     const { disk, name } = shell.machine;

@@ -192,8 +192,9 @@ test('run numbers may repeat after a record was lost', async (t) => {
   await stage.left();
   stage.succeed([]);
   stage.run('fails', 'start', { run: 1 });
-  t.deepEqual(await stage.ended(1), { kind: 'exited', code: 3 });
+  // The old script is killed a second later, which on a busy machine may be before the new one has ended.
   t.true(isRunning(id));
+  t.deepEqual(await stage.ended(1), { kind: 'exited', code: 3 });
   await stage.until('its end', () => (isRunning(id) ? undefined : true));
 });
 
