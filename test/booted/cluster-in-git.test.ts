@@ -182,6 +182,33 @@ here('a setting that needs a restart takes one switchover', async (t) => {
   await apply();
 });
 
+here(
+  'the database listens on a further address, although an application is in its group',
+  async (t) => {
+    t.timeout(600_000);
+    await desk.type(
+      `sed -i 's|10/32|10/32, 192.0.2.11/32|' shop/services/60-address/koi-service.yaml`,
+    );
+    t.regex(await apply(), /The most that clients notice: a switchover/);
+    await assertSettled(t);
+    t.regex(await desk.host(await desk.untilReady()).type('ss -Hltn'), /192\.0\.2\.11:5432/);
+  },
+);
+
+here('a service is removed only by its name', async (t) => {
+  t.timeout(600_000);
+  await desk.type(`mkdir shop/services/80-job && cd shop/services/80-job &&
+    printf 'agent: command\\ncommand: [/usr/bin/sleep, "1234"]\\n' >koi-service.yaml`);
+  await apply();
+  const master = desk.host(await desk.untilReady());
+  await desk.type('rm -r shop/services/80-job');
+  t.regex(await apply(), /^kept: the cluster has the service job/);
+  t.is(await master.type(`pgrep -cf 'sleep 1234$'`), '1\n');
+  await apply('--remove job');
+  await assertSettled(t);
+  t.is((await master.attempt(`pgrep -f 'sleep 1234$'`)).code, 1);
+});
+
 here('an upgrade of koi restarts no service', async (t) => {
   t.timeout(900_000);
   const before = await serviceStarts();

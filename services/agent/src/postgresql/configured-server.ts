@@ -98,8 +98,12 @@ async function trialPlaces(places: Places): Promise<TrialPlaces> {
   }
   // Then the files come with the copy of the data.
   if (configuration === data) return { ...places, mappings: join(data, 'pg_ident.conf') };
+  // pg_createcluster cannot adopt a data directory without configuration files.
+  const keep = existsSync(join(data, 'PG_VERSION'))
+    ? `. To keep the data in ${data}, rename that directory first, and then put it back in place of the new one`
+    : '';
   throw new Error(
-    `${file} does not exist: create the server's files, for example with pg_createcluster`,
+    `${file} does not exist: create the server's files, for example with pg_createcluster${keep}`,
   );
 }
 

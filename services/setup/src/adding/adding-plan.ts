@@ -127,7 +127,7 @@ function requireStart({ draft, cluster, first, newcomers, recipe }: PlanContext)
     throw refused(
       `koi still has records of the data of an earlier service named ${draft.name}`,
       `if that service is gone for good, run \`koi-admin forget-service ${draft.name}\` on one of the hosts`,
-      'or use --name to give the new service a different name',
+      `or ${draft.described ? 'rename its directory' : 'use --name'} to give the new service a different name`,
     );
   }
   if (!first.hasService && !canBeMaster(first, draft))

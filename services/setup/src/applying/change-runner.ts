@@ -2,6 +2,7 @@
 // its own checks.
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import type { Duration } from '@koi/lib/base/time';
 import { fileOfReceiver } from '@koi/lib/config/config';
 import { parseConfig } from '@koi/lib/config/config-file';
 import type { PresetName } from '@koi/lib/config/timing-rules';
@@ -15,6 +16,7 @@ import { init } from '../commands/init.ts';
 import { removeHost } from '../commands/remove-host.ts';
 import { prepare as prepareTimes } from '../commands/set-times.ts';
 import { prepare as prepareWatchdog } from '../commands/set-watchdog.ts';
+import { groupsIn } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, interpreterOn } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
@@ -30,8 +32,11 @@ import type { Description } from './description.ts';
 import { lacksPackage } from './host-plan.ts';
 import type { Goal, Inspection, PlanOptions } from './inspection.ts';
 import type { Change } from './plan.ts';
-import { awaitingRestart } from './service-plan.ts';
+import { awaitingRestart } from './restart-plan.ts';
 import { restartsFor, settingsFor } from './settings-plan.ts';
+
+/** A database reports only with its next status that it needs a restart. */
+const REPORTED_IN: Duration = 15_000;
 
 /** The hosts and the view are those from before the first change. */
 interface Context extends Inspection {
@@ -140,6 +145,28 @@ async function settingsSteps(
   ];
 }
 
+/** Restarts those hosts of a group that report a setting which is not in force. */
+async function restart(
+  context: Context,
+  description: Description,
+  change: Change & { kind: 'restart' },
+) {
+  const { group, hosts } = change;
+  const { clock } = context.executor;
+  const find = async () => awaitingRestart(description, await presentView(context), group);
+  const deadline = clock.now() + REPORTED_IN;
+  let names = await find();
+  while (!hosts.every((name) => names.includes(name)) && clock.now() < deadline) {
+    await clock.sleep(1_000);
+    names = await find();
+  }
+  if (names.length === 0) return;
+  const title = `restarts the services on ${names.join(', ')}, one host at a time`;
+  const leaves =
+    'the restart goes on without this command. To end it, run `koi-admin restart --cancel`';
+  await take(context, [{ kind: 'restart-all', host: viaOf(context), group, names, title, leaves }]);
+}
+
 async function found(context: Context, { name, hosts, times }: Description): Promise<void> {
   const { executor, session, options } = context;
   const words = (isWitness: boolean) =>
@@ -234,18 +261,14 @@ async function runCommand(change: Change, context: Context): Promise<unknown> {
         scope: { changed, removed },
       });
       // The verdict is worse on purpose without a removed database, and until a restart has applied the new settings.
-      if (removed.length > 0 || context.plan.changes.some(({ kind }) => kind === 'restart'))
-        return undefined;
-      return await take(context, [awaitVerdict(viaOf(context), before, all)]);
+      const mayWorsen =
+        groupsIn(before).some(({ replicated }) =>
+          replicated.some(({ service }) => removed.includes(service)),
+        ) || context.plan.changes.some(({ kind }) => kind === 'restart');
+      return await take(context, [awaitVerdict(viaOf(context), before, all, { mayWorsen })]);
     }
     case 'restart':
-      return await guarded(context, all, async (before) => {
-        const { group } = change;
-        const names = awaitingRestart(description, before, group);
-        const title = `restarts the services on ${names.join(', ')}, one host at a time`;
-        if (names.length > 0)
-          await take(context, [{ kind: 'restart-all', host: viaOf(context), group, names, title }]);
-      });
+      return await guarded(context, all, () => restart(context, description, change));
   }
 }
 

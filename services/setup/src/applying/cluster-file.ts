@@ -1,6 +1,7 @@
 // Reads and checks a cluster.yaml, which describes the hosts of a cluster and their settings.
 
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
+import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { checkedContent, parseConfig } from '@koi/lib/config/config-file';
 import { ConfigSource, type KeyPath } from '@koi/lib/config/config-source';
@@ -34,6 +35,7 @@ export interface WantedHost {
   /** These follow from the settings. */
   readonly isPassive: boolean;
   readonly differs: readonly string[];
+  readonly groups: Config['runner']['groups'];
 }
 
 export interface ClusterFile {
@@ -140,6 +142,11 @@ function timesIn(timing: Readonly<Record<string, unknown>>): WantedTimes | undef
   return { preset: 'default', ...Object.fromEntries(words) };
 }
 
+/** Whether a host's settings let it be the master of a group. The empty name stands for the services in no group. */
+export function mayBeMaster({ isWitness, isPassive, groups }: WantedHost, group: string): boolean {
+  return !isWitness && (groups[group]?.mode ?? (isPassive ? 'passive' : 'active')) === 'active';
+}
+
 /** Parses the text of a cluster.yaml. Throws a `ConfigError` with the place of each mistake. */
 export function parseClusterFile(text: string, file: string): ClusterFile {
   const source = new ConfigSource(text, file);
@@ -189,8 +196,24 @@ export function parseClusterFile(text: string, file: string): ClusterFile {
       source.atValue(placeOf(path), mistake),
     );
     const role = { votes, isWitness: list === 'witnesses', isPassive: runner.mode === 'passive' };
-    return { name, address: own.address, ...role, settings, differs: runner.differs };
+    return {
+      name,
+      address: own.address,
+      ...role,
+      settings,
+      differs: runner.differs,
+      groups: runner.groups,
+    };
   });
+  const groups = ['', ...hosts.flatMap((host) => Object.keys(host.groups))];
+  const idle = groups.find((group) => !hosts.some((host) => mayBeMaster(host, group)));
+  if (idle !== undefined)
+    throw new ConfigError([
+      source.atKey(
+        ['hosts'],
+        `are all passive${idle && ` in the group ${idle}`}, so nobody could be master`,
+      ),
+    ]);
   const { cluster: name, keepOtherSettings: keepsOthers } = content;
   return { name, hosts, times, watchdog: content.watchdog, keepsOthers };
 }

@@ -1,9 +1,11 @@
 // `koi-setup export DIRECTORY`: writes the cluster.yaml and the services of a running cluster, without its secrets.
+
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
+import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
@@ -22,6 +24,7 @@ import type { Executor } from '../hosts/host-work.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { differingServices, withoutServices } from '../hosts/tree-changes.ts';
 import { contentOf, type HostSettings, settingsOfText } from '../own-host/host-settings.ts';
+import type { ServiceTree } from '../own-host/service-tree.ts';
 import { spellTimes } from '../own-host/wanted-times.ts';
 import { CLUSTER_FILE } from './cluster-file.ts';
 import { servicesOf } from './description.ts';
@@ -89,6 +92,26 @@ function clusterText({ via, members }: Survey, cluster: Cluster): string {
   return HEADER + stringify(content, { schema: 'failsafe', lineWidth: 0 });
 }
 
+/** Returns the services that may contain a secret, each with the reason and the remedy. */
+function secretsIn(tree: ServiceTree): ReadonlyMap<string, string> {
+  const hidden = Object.entries(tree).flatMap(([path, file]) =>
+    file.kind === 'file' && file.isPrivate && file.isExecutable ? path : [],
+  );
+  const reasons = [...servicesOf(tree).values()].flatMap(
+    ({ name, path, agent, text }): [string, string][] => {
+      const folders = [path, `agents/${agent.replace(LOCAL_PREFIX, '')}`];
+      const script = hidden.find((one) =>
+        folders.some((folder) => `${one}/`.startsWith(`${folder}/`)),
+      );
+      if (script !== undefined)
+        return [[name, `only root can read ${script}: if that has no secret, give it mode 755`]];
+      if (secretsInText(text).credentials.length === 0) return [];
+      return [[name, 'its check contains a secret: move the check into a script outside /etc/koi']];
+    },
+  );
+  return new Map(reasons);
+}
+
 /** Writes a directory that describes the cluster. It removes nothing there, and asks before it replaces a file. */
 export async function exportCluster(
   executor: Executor,
@@ -115,9 +138,7 @@ export async function exportCluster(
   const [file, directory] = [resolve(written, CLUSTER_FILE), resolve(written, 'services')];
   requireOtherDirectory(source, directory);
   const [text, tree] = [clusterText(seen, cluster), await executor.download(source)];
-  const secret = [...servicesOf(tree).values()]
-    .filter((one) => secretsInText(one.text).credentials.length > 0)
-    .map(({ name }) => name);
+  const secrets = secretsIn(tree);
   const say = (step: string) => printAnswer(session, { step, command: null }, [step], 0);
   try {
     if (!options.yes && existsSync(file) && readFileSync(file, 'utf8') !== text)
@@ -127,17 +148,20 @@ export async function exportCluster(
         risks: [`${relative('', file)} would be replaced, with its comments`],
       });
     mkdirSync(resolve(written), { recursive: true });
-    await writeTree(session, withoutServices(tree, secret), directory, source.name, options);
+    await writeTree(
+      session,
+      withoutServices(tree, [...secrets.keys()]),
+      directory,
+      source.name,
+      options,
+    );
     writeFileSync(file, text);
   } catch (error) {
     if (error instanceof Failure || !('syscall' in Object(error))) throw error;
     throw refused(`cannot export into ${written}: ${messageOf(error)}`);
   }
-  for (const name of secret)
-    say(
-      `warning: leaves out ${name}, because its check contains a secret: ` +
-        'move the check into a script on the hosts, and export again',
-    );
+  for (const [name, why] of secrets)
+    say(`warning: leaves out ${name}, because ${why}, and export again`);
   say(
     `wrote ${join(written, CLUSTER_FILE)} and the services of ${source.name}: ` +
       `to compare all hosts with them, run \`koi-setup diff ${written}\``,

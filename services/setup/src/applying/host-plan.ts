@@ -120,7 +120,9 @@ function planAddition(host: FoundHost, { hosts, cluster }: ClusterState, isResum
     ? `changes the address of ${name} from ${listed.address} to ${wanted.address}`
     : facts.config === undefined
       ? `${isKnown ? 'replaces' : 'adds'} the host ${name}`
-      : `makes ${name} a working member, ${wanted.votes ? 'with' : 'without'} a vote`;
+      : isMember
+        ? `completes the membership of ${name}, ${wanted.votes ? 'with' : 'without'} a vote`
+        : `starts koi on ${name}, where it is stopped or not enabled`;
   return changing({ kind: 'add-host', without }, title, [name]);
 }
 

@@ -1,5 +1,7 @@
 // The plan that `diff` shows and `apply` carries out, as data.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { Failure } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
 import type { FileDiff } from '../hosts/file-diff.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
@@ -11,7 +13,7 @@ export const EFFECTS = {
   reload: 'a reload, which disconnects nobody',
   restart: 'a restart of the service',
   switchover: 'a switchover',
-  stop: 'the service stops',
+  stop: 'a service or an address goes away',
 } as const;
 
 export type Effect = keyof typeof EFFECTS;
@@ -88,6 +90,17 @@ export function changing(
 
 export function obstructed(cause: string, remedy: string): Partial<Plan> {
   return { obstacles: [{ cause, remedy }] };
+}
+
+/** Returns the refusal of one of koi's checks as an obstacle, so that it is known before the first change. */
+export function refusalOf(check: () => void, remedy: string): Partial<Plan> {
+  try {
+    check();
+    return {};
+  } catch (error) {
+    if (error instanceof Failure) return obstructed(error.message, remedy);
+    throw error;
+  }
 }
 
 export function worstOf(effects: readonly Effect[]): Effect {

@@ -47,14 +47,19 @@ export function guardCreation(
   );
 }
 
-function differingDataSettings(wanted: Service, present: Service): readonly string[] {
+/** `mayGrow`: a further directory for `files` is no difference. */
+function differingDataSettings(
+  wanted: Service,
+  present: Service,
+  mayGrow: boolean,
+): readonly string[] {
   const differs = (key: string) => {
     const [before, after] = [present, wanted].map(({ written }) =>
       listIn(written, key).map(tidyPath).toSorted(),
     );
-    // Copying one more directory loses nothing.
-    const mayGrow = key === 'directory' && wanted.agent === 'files';
-    return mayGrow ? before?.some((path) => !after?.includes(path)) : !deepEqual(before, after);
+    return mayGrow && key === 'directory' && wanted.agent === 'files'
+      ? before?.some((path) => !after?.includes(path))
+      : !deepEqual(before, after);
   };
   return [...DATA_SETTINGS.filter(differs), ...(wanted.group === present.group ? [] : ['group'])];
 }
@@ -67,6 +72,7 @@ export function guardChange(
   wanted: WantedService,
   holders: readonly Holder[],
   cluster: Cluster | undefined,
+  { create }: Wishes,
 ) {
   const { name } = wanted;
   const copies = holders.flatMap((host) => {
@@ -76,12 +82,24 @@ export function guardChange(
   if (!holders.some(({ differences }) => differences.has(name))) return {};
   const master = copies.filter(({ host, present }) => isMaster(cluster, host.name, present.group));
   for (const { host, present } of master.length > 0 ? master : copies) {
-    const keys = hasData(present) || hasData(wanted) ? differingDataSettings(wanted, present) : [];
+    if (!hasData(present) && !hasData(wanted)) continue;
+    const keys = differingDataSettings(wanted, present, true);
     if (keys.length > 0)
       return obstructed(
         `the service ${name} has another ${keys.join(' and ')} on ${host.name}, ` +
           'so the change could leave its data behind',
         'if the directory is outdated, run `koi-setup export` again. If you do mean it, use `koi-setup copy-services`',
+      );
+    if (!create.includes(name) && differingDataSettings(wanted, present, false).length > 0)
+      return obstructed(
+        `the service ${name} would copy a further directory, and set aside whatever the standbys have in it`,
+        `make sure that ${host.name} has the right files there, and add --create ${name}`,
+      );
+    if (!deepEqual(wanted.written['port'], present.written['port']))
+      return obstructed(
+        `the hosts reach each other on the port of ${name}, so koi cannot change it one host at a time`,
+        'use `koi-setup copy-services`. Then run `koi-admin stop HOST` for each host, ' +
+          'the master last, and start them again',
       );
   }
   return {};

@@ -1,12 +1,8 @@
-// Plans which services are added, changed, removed and restarted.
+// Plans which services are added, changed and removed.
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
-import { deepEqual } from '@koi/lib/base/deep-equal';
-import { listIn } from '@koi/lib/services/host-inventory';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { hasRole, isShipped } from '@koi/lib/settings/shipped-agents';
-import { groupOf } from '../adding/adding-survey.ts';
 import { namesOf } from '../adding/service-recipe.ts';
 import { diffOfFile } from '../hosts/file-diff.ts';
 import { UNWATCHED } from '../hosts/host-facts.ts';
@@ -23,6 +19,7 @@ import {
   type Wishes,
   worstOf,
 } from './plan.ts';
+import { addressesOnlyIn, planRestarts } from './restart-plan.ts';
 import {
   guardChange,
   guardCreation,
@@ -31,9 +28,6 @@ import {
   guardUnits,
   type Holder,
 } from './service-guards.ts';
-
-/** How the servers report that they do not listen on a new virtual address yet. */
-const LISTENING = ['listen_addresses', 'bind_address', 'bind'];
 
 /** Returns the hosts whose services count. A host that joins gets those of a member, so it needs no comparison. */
 function holdersOf({ tree }: Description, { hosts, cluster }: ClusterState): readonly Holder[] {
@@ -86,71 +80,6 @@ function effectOfAdding({ agent, group }: Service, earlier: readonly Service[]):
   return hasRole(agent, 'database', 'application') ? 'restart' : 'nothing';
 }
 
-/** Whether a host has to restart its services when this one changes from `present` to `wanted`. */
-function needsRestart(wanted: WantedService, present: Service, { services }: Description): boolean {
-  const hasDatabase = services.some(
-    ({ agent, group }) => group === wanted.group && hasRole(agent, 'database'),
-  );
-  const keys =
-    wanted.agent === 'virtual-ip' && hasDatabase ? ['addresses'] : wanted.restartSettings;
-  return keys.some((key) => !deepEqual(listIn(wanted.written, key), listIn(present.written, key)));
-}
-
-/** Returns the hosts on which a described setting in this group is not in force until a restart. */
-export function awaitingRestart(
-  { services }: Description,
-  cluster: Cluster | undefined,
-  group: string,
-) {
-  const { runners = [] } = (cluster && groupOf(cluster, group)) ?? {};
-  // A server that only listens on more addresses than it needs can wait for its next restart.
-  const isUnheard = runners
-    .flatMap((runner) => runner.services.flatMap(({ checks }) => checks))
-    .some(({ name, result }) => name === 'has-listener' && result === CheckResult.FAILED);
-  const isPending = (name: string, pending: string) => {
-    const own = services.find((one) => one.name === name)?.restartSettings ?? [];
-    return pending
-      .split(', ')
-      .some((key) => own.includes(key) || (isUnheard && LISTENING.includes(key)));
-  };
-  return runners
-    .filter((runner) =>
-      runner.services.some(({ name, pendingRestart }) => isPending(name, pendingRestart)),
-    )
-    .map(({ name }) => name);
-}
-
-function planRestarts(
-  description: Description,
-  cluster: Cluster | undefined,
-  holders: readonly Holder[],
-) {
-  const byGroup = Map.groupBy(description.services, ({ group }) => group);
-  return [...byGroup].map(([group, services]) => {
-    const waiting = awaitingRestart(description, cluster, group);
-    const hosts = holders.filter(
-      (host) =>
-        waiting.includes(host.name) ||
-        services.some((wanted) => {
-          const present = host.differences.has(wanted.name) && host.services.get(wanted.name);
-          return present && needsRestart(wanted, present, description);
-        }),
-    );
-    if (hosts.length === 0) return {};
-    const which = group === '' ? 'the services' : `the group ${group}`;
-    const title = `restarts ${which} on ${namesOf(hosts)}, if they still run with the old settings`;
-    const effect = hosts.some(({ name }) => isMaster(cluster, name, group))
-      ? 'switchover'
-      : 'nothing';
-    return changing(
-      { kind: 'restart', group },
-      title,
-      hosts.map(({ name }) => name),
-      { effect },
-    );
-  });
-}
-
 /** Returns what clients notice when a service or an agent changes on a host. */
 function effectOfChange(
   name: string,
@@ -162,90 +91,123 @@ function effectOfChange(
   if (!host.differences.has(name) || !isMaster(cluster, host.name, present?.group))
     return 'nothing';
   if (present === undefined) return 'reload';
-  if (wanted === undefined) return 'stop';
+  if (wanted === undefined || addressesOnlyIn(present, wanted).length > 0) return 'stop';
   return wanted.agent === present.agent && wanted.group === present.group ? 'reload' : 'restart';
 }
 
-/** Plans the additions in the order in which the services start, and then one copy with all other differences. */
-export function planServices(description: Description, state: ClusterState, wishes: Wishes): Plan {
-  const { services, hasServices } = description;
-  const { cluster } = state;
+/** How the services differ from the description, as names of services and agents. */
+interface Comparison {
+  readonly holders: readonly Holder[];
+  /** Each service that any host has. */
+  readonly live: readonly Service[];
+  readonly additions: readonly WantedService[];
+  readonly changed: readonly string[];
+  readonly removed: readonly string[];
+  /** Only the hosts have these, and the user has not named them. */
+  readonly kept: readonly string[];
+}
+
+function compare(description: Description, state: ClusterState, { remove }: Wishes): Comparison {
+  const { services } = description;
   const holders = holdersOf(description, state);
   const live = [...new Map(holders.flatMap((host) => [...host.services])).values()];
   const differing = [...new Set(holders.flatMap(({ differences }) => [...differences.keys()]))];
   const surplus = live
     .map(({ name }) => name)
     .filter((name) => differing.includes(name) && !services.some((one) => one.name === name));
-  const removed = surplus.filter((name) => wishes.remove.includes(name));
   const additions = services.filter((one) => isAddition(one, holders));
   const isComplete = (one: Service) => !isAddedByAgent(one) || Object.keys(one.files).length === 1;
   const changed = differing.filter(
     (name) =>
       !surplus.includes(name) && !additions.some((one) => one.name === name && isComplete(one)),
   );
-  const hostsWith = (names: readonly string[]) =>
-    holders.filter(({ differences }) => names.some((name) => differences.has(name)));
-  const addition = (service: WantedService, index: number) => {
-    const { name } = service;
-    const hosts = hostsWith([name]);
-    const isNew = !live.some((one) => one.name === name);
-    const earlier = [...live, ...additions.slice(0, index)].filter((one) => one.name !== name);
-    const spared = [...changed, ...additions.slice(index + 1).map((one) => one.name)];
-    const byAgent = isAddedByAgent(service);
+  const removed = surplus.filter((name) => remove.includes(name));
+  const kept = description.hasServices ? surplus.filter((name) => !removed.includes(name)) : [];
+  return { holders, live, additions, changed, removed, kept };
+}
+
+function hostsWith(holders: readonly Holder[], names: readonly string[]): readonly Holder[] {
+  return holders.filter(({ differences }) => names.some((name) => differences.has(name)));
+}
+
+/** Plans the additions in the order in which the services start. Neighbours that are copied share one copy. */
+function planAdditions({ holders, live, additions, changed }: Comparison, wishes: Wishes) {
+  const starts = additions.flatMap((one, index) => {
+    const before = additions[index - 1];
+    return before === undefined || isAddedByAgent(one) || isAddedByAgent(before) ? index : [];
+  });
+  return starts.map((start, place) => {
+    const end = starts[place + 1] ?? additions.length;
+    const batch = additions.slice(start, end);
+    const names = batch.map(({ name }) => name);
+    const hosts = hostsWith(holders, names);
+    const earlier = [...live, ...additions.slice(0, start)].filter(
+      ({ name }) => !names.includes(name),
+    );
+    const fresh = batch.filter(({ name }) => !live.some((one) => one.name === name));
+    const service = batch.find(isAddedByAgent);
+    const spared = [...changed, ...additions.slice(end).map(({ name }) => name)];
     return joinPlans(
-      isNew ? guardCreation(service, earlier, wishes) : {},
-      byAgent ? guardPassive(service, hosts) : {},
+      ...fresh.map((one) => guardCreation(one, earlier, wishes)),
+      service ? guardPassive(service, hosts) : {},
       changing(
-        byAgent
+        service
           ? { kind: 'add-service', service }
-          : { kind: 'copy-services', changed: [name], spared, removed: [] },
-        `adds the service ${name} on ${namesOf(hosts)}`,
-        hosts.map((one) => one.name),
+          : { kind: 'copy-services', changed: names, spared, removed: [] },
+        `adds ${namesOf(batch)} on ${namesOf(hosts)}`,
+        hosts.map(({ name }) => name),
         {
-          effect:
-            isNew || service.agent === 'virtual-ip' ? effectOfAdding(service, earlier) : 'nothing',
-          files: diffsOf(hosts, [name], (file) => !byAgent || isSettings(file)),
+          effect: worstOf(fresh.map((one) => effectOfAdding(one, earlier))),
+          files: diffsOf(hosts, names, (file) => !service || isSettings(file)),
         },
       ),
     );
-  };
+  });
+}
+
+/** Plans the one copy with all changes and removals. */
+function planCopy(description: Description, cluster: Cluster | undefined, found: Comparison) {
+  const { holders, additions, changed, removed } = found;
   const copied = [...changed, ...removed];
-  const unwatched = holders.filter(({ facts }) => facts.noteFiles.split('\n').includes(UNWATCHED));
-  const targets = holders.filter(
-    (host) => hostsWith(copied).includes(host) || (hasServices && unwatched.includes(host)),
-  );
+  const isUnwatched = ({ facts }: Holder) =>
+    description.hasServices && facts.noteFiles.split('\n').includes(UNWATCHED);
+  const differing = hostsWith(holders, copied);
+  const targets = holders.filter((host) => differing.includes(host) || isUnwatched(host));
+  if (targets.length === 0) return {};
   const verbs = [
     ...(changed.length > 0 ? [`changes ${changed.join(', ')}`] : []),
     ...(removed.length > 0 ? [`stops and removes ${removed.join(', ')}`] : []),
   ];
   const isAdded = ({ path }: FileChange) =>
     additions.some((one) => isAddedByAgent(one) && path === `${one.path}/${SERVICE_FILE}`);
-  const copy = changing(
+  const effects = targets.flatMap((host) =>
+    copied.map((name) => effectOfChange(name, host, description, cluster)),
+  );
+  return changing(
     { kind: 'copy-services', changed, spared: [], removed },
     `${verbs.join(', and ') || 'finishes an interrupted copy of the services'} on ${namesOf(targets)}`,
     targets.map(({ name }) => name),
-    {
-      effect: worstOf(
-        targets.flatMap((host) =>
-          copied.map((name) => effectOfChange(name, host, description, cluster)),
-        ),
-      ),
-      files: diffsOf(targets, copied, (file) => !isAdded(file)),
-    },
+    { effect: worstOf(effects), files: diffsOf(targets, copied, (file) => !isAdded(file)) },
   );
-  const kept = surplus
-    .filter((name) => hasServices && !removed.includes(name))
-    .map(
-      (name) =>
-        `the cluster has the service ${name}, but the directory does not. To remove it, add --remove ${name}`,
-    );
+}
+
+/** Plans the additions, then the other differences, and last the restarts that these need. */
+export function planServices(description: Description, state: ClusterState, wishes: Wishes): Plan {
+  const { services } = description;
+  const { cluster } = state;
+  const found = compare(description, state, wishes);
+  const { holders, additions, changed } = found;
+  const kept = found.kept.map(
+    (name) =>
+      `the cluster has the service ${name}, but the directory does not. To remove it, add --remove ${name}`,
+  );
   return joinPlans(
     { kept },
-    ...services.map((service) => guardChange(service, holders, cluster)),
+    ...services.map((service) => guardChange(service, holders, cluster, wishes)),
     ...services.map((service) => guardUnits(service, state)),
     ...holders.map((host) => guardFiles(host, [...changed, ...additions.map(({ name }) => name)])),
-    ...additions.map(addition),
-    targets.length === 0 ? {} : copy,
+    ...planAdditions(found, wishes),
+    planCopy(description, cluster, found),
     ...planRestarts(description, cluster, holders),
   );
 }

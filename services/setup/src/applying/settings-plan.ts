@@ -1,8 +1,12 @@
 // Plans the changes to the hosts' koi.yaml: the protocol times, the watchdog, and the other settings.
+
+import { type Cluster, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { stringify } from 'yaml';
 import { namesOf } from '../adding/service-recipe.ts';
+import { groupsIn } from '../hosts/cluster-survey.ts';
 import { diffOfTexts } from '../hosts/file-diff.ts';
+import { requireLosslessStepDown } from '../hosts/host-readiness.ts';
 import { whyOtherWatchdog } from '../hosts/host-watchdogs.ts';
 import type { Daemon } from '../hosts/host-work.ts';
 import {
@@ -12,11 +16,11 @@ import {
   settingsOfText,
 } from '../own-host/host-settings.ts';
 import { differingKeys, resolveTimes, spellTimes } from '../own-host/wanted-times.ts';
-import { CLUSTER_FILE, type WantedHost } from './cluster-file.ts';
+import { CLUSTER_FILE, mayBeMaster, type WantedHost } from './cluster-file.ts';
 import type { ClusterState, FoundHost } from './cluster-state.ts';
 import type { Description } from './description.ts';
 import { guardMajority, isUnfounded } from './host-plan.ts';
-import { changing, isMaster, joinPlans, masterLast, obstructed, type Plan } from './plan.ts';
+import { changing, joinPlans, masterLast, obstructed, type Plan, refusalOf } from './plan.ts';
 import { withheldWebhooks, withoutWebhooks, withWebhooksOf } from './withheld-webhooks.ts';
 
 /** Shows a change in terms of koi.yaml. The file's comments and layout are no difference, so they are left out. */
@@ -107,6 +111,16 @@ export function restartsFor(keys: readonly string[], { votes }: WantedHost): rea
   ];
 }
 
+/** A master that becomes passive steps down, whether or not another host can take over without a loss. */
+function guardStepDown(cluster: Cluster, name: string): Partial<Plan> {
+  if (cluster.verdict?.state === VerdictState.READY)
+    return refusalOf(() => requireLosslessStepDown(cluster, name), `or leave ${name} active`);
+  return obstructed(
+    `${name} would give up its role as master, although koi is not READY`,
+    'run `koi-setup status` to see why, and repair that first',
+  );
+}
+
 function planHostSettings(description: Description, state: ClusterState, host: FoundHost) {
   const { hosts, cluster } = state;
   const { name, wanted: role, facts, isMember } = host;
@@ -124,8 +138,9 @@ function planHostSettings(description: Description, state: ClusterState, host: F
       'write file:/etc/koi/webhook there, and put the address into that file with `koi-setup notify`',
     );
   const shown = (settings: HostSettings) => contentOf(withoutWebhooks(settings));
-  const mayStepDown =
-    keys.includes('runner.groups') || (keys.includes('runner.mode') && role.isPassive);
+  const lost = (cluster ? groupsIn(cluster) : []).filter(
+    ({ master, group }) => master === name && !mayBeMaster(role, group),
+  );
   const voters = hosts.filter((one) => one.wanted.votes).length;
   return joinPlans(
     changing(
@@ -133,10 +148,11 @@ function planHostSettings(description: Description, state: ClusterState, host: F
       isMember ? `changes ${keys.join(', ')} on ${name}` : `gives ${name} its settings`,
       [name],
       {
-        effect: mayStepDown && isMaster(cluster, name) ? 'switchover' : 'nothing',
+        effect: lost.length > 0 ? 'switchover' : 'nothing',
         files: keys.length === 0 ? [] : [diffOn(host, shown(present), shown(wanted))],
       },
     ),
+    cluster !== undefined && lost.length > 0 ? guardStepDown(cluster, name) : {},
     restartsFor(keys, role).includes('elector')
       ? guardMajority(cluster, voters, `the change on ${name}`)
       : {},

@@ -44,7 +44,7 @@ export function diffOfTexts(
 /** Returns what a diff shows of a file, or undefined if its content may be secret, or is not text. */
 function textOf(file: TreeFile): string | undefined {
   if (file.kind === 'link') return `a link to ${file.target}\n`;
-  if (file.kind === 'withheld' || (file.isPrivate && !file.isExecutable)) return undefined;
+  if (file.kind === 'withheld' || file.isPrivate) return undefined;
   const bytes = Buffer.from(file.base64, 'base64');
   return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString() : undefined;
 }

@@ -1,6 +1,10 @@
 // What `diff` shows, what `apply` refuses or stops at, and what `export` writes, on hosts in memory.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { create } from '@bufbuild/protobuf';
+import { CheckSchema } from '@koi/gen/koi/cluster/v1/service_pb';
+import { checks } from '@koi/lib/protocol/wire-health';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test, { type ExecutionContext } from 'ava';
 import { apply } from '../../../../services/setup/src/applying/apply.ts';
@@ -9,7 +13,7 @@ import type { PlanOptions } from '../../../../services/setup/src/applying/inspec
 import { copyDirectory } from '../../../../services/setup/src/commands/copy-services.ts';
 import { INSTALLED } from '../../../../services/setup/src/hosts/host-facts.ts';
 import { quietSession } from '../memory/interruptions.ts';
-import { turnMaintenance } from '../memory/memory-admin.ts';
+import { setStopped, turnMaintenance } from '../memory/memory-admin.ts';
 import type { MemoryCluster } from '../memory/memory-cluster.ts';
 import { executorOn } from '../memory/memory-executor.ts';
 import { SERVICES } from '../memory/memory-host.ts';
@@ -142,6 +146,16 @@ for (const [title, text, message] of [
   ],
   ['a host that is listed twice', HOSTS.replace('a, b', 'a, a'), /2:8: hosts: lists a host twice/],
   ['a word in place of a receiver', `${HOSTS}notify: none\n`, /4:1: notify: must be off/],
+  [
+    'hosts that are all passive',
+    `${HOSTS}runner: { mode: passive }\n`,
+    /2:1: hosts: are all passive, so/,
+  ],
+  [
+    'a group without an active host',
+    `${HOSTS}runner: { groups: { web: { mode: passive } } }\n`,
+    /all passive in the group web/,
+  ],
   ['an empty file', '', /cluster: is missing/],
   [
     "another cluster's name",
@@ -218,6 +232,87 @@ for (const [title, live, path, text, message] of [
     if (live !== '') install(world, 'data', live);
     await assertRefused(t, world, new Checkout(t, HOSTS, withService(path, text)), message);
   });
+
+for (const [title, live, text, message] of [
+  ['another port', POSTGRESQL, `${POSTGRESQL}port: 5433\n`, /cannot change it one host at a time/],
+  ['a further directory', FILES, FILES.replace(']', ', /srv/c]'), /would copy a further directory/],
+] as const)
+  test(`apply refuses ${title} for a service with data`, async (t) => {
+    const world = describedCluster();
+    install(world, 'data', live);
+    await assertRefused(t, world, new Checkout(t, HOSTS, withService('data', text)), message);
+  });
+
+test('a change that needs a switchover is refused at once if that would destroy data', async (t) => {
+  const [world, checkout] = [describedCluster(), new Checkout(t, HOSTS, withService('web', UNIT))];
+  for (const { disk } of world.hosts) disk.store('/etc/systemd/system/web.service', '');
+  install(world, 'web', UNIT.replace('web', 'old'));
+  const executor = executorOn(world);
+  const loss = {
+    name: 'keeps-data',
+    result: 'warning',
+    text: 'a table is unlogged',
+    prevents: 'step-down',
+    age: 0,
+  } as const;
+  const cluster: typeof executor.cluster = async (host) => {
+    const view = structuredClone(await executor.cluster(host));
+    view?.runners[0]?.services[0]?.checks.push(
+      ...checks.toWire([loss]).map((one) => create(CheckSchema, one)),
+    );
+    return view;
+  };
+  await t.throwsAsync(
+    apply({ ...executor, cluster }, quietSession(), checkout.folder, { yes: true }),
+    {
+      message: /a table is unlogged.*so nothing was changed/s,
+    },
+  );
+});
+
+test('new services are added in the order of their start, and those with scripts in one copy', async (t) => {
+  const scripts = serviceFiles({
+    '10-one': version(1),
+    '20-two': version(1),
+    '90-last': version(1),
+  });
+  const checkout = new Checkout(t, HOSTS, { ...withService('50-data', POSTGRESQL), ...scripts });
+  t.deepEqual(
+    (await checkout.diff(describedCluster())).changes.map(({ title }) => title),
+    ['adds one, two on b, a', 'adds data on b, a', 'adds last on b, a'],
+  );
+});
+
+test('a master becomes passive only while koi is READY', async (t) => {
+  const text = 'cluster: koi\nhosts: { a: { runner: { mode: passive } }, b: }\nwitnesses: [c]\n';
+  const [world, checkout] = [describedCluster(), new Checkout(t, text)];
+  t.like(await checkout.diff(world), { effect: 'switchover', obstacles: { length: 0 } });
+  setStopped(world, 'b', true);
+  settle(world);
+  await assertRefused(
+    t,
+    world,
+    checkout,
+    /a would give up its role as master, although koi is not READY/,
+  );
+});
+
+test('an export leaves out a service with a script that only root can read', async (t) => {
+  const [world, checkout, lines] = [describedCluster(), new Checkout(t, '', {}), [] as string[]];
+  const script = {
+    kind: 'file',
+    base64: btoa('hunter2'),
+    isExecutable: true,
+    isPrivate: true,
+  } as const;
+  const executor = {
+    ...executorOn(world),
+    download: async () => ({ 'services/web/promote': script }),
+  };
+  await exportCluster(executor, quietSession(lines), checkout.folder, { via: 'a', yes: true });
+  t.deepEqual(Object.keys(checkout.place.read('shop')), ['cluster.yaml']);
+  t.regex(lines.join('\n'), /leaves out web, because only root can read services\/web\/promote/);
+});
 
 test('a second database is planned once it is named, and a drifted standby of a database is corrected', async (t) => {
   const [world, checkout] = [

@@ -30,13 +30,13 @@ function judged(configured: string, bound: readonly string[], used: readonly str
 test('a server needs a restart if it lacks an address, or is open wider than its configuration says', (t) => {
   t.is(judged('localhost', ['127.0.0.1', ...ALL]), '');
   t.is(judged('localhost', ['127.0.0.1', '192.0.2.1']), 'bind');
-  t.is(judged('localhost', ['0.0.0.0', '::']), 'bind');
+  t.is(judged('localhost', ['0.0.0.0', '::']), 'a narrower bind');
   t.is(judged('*', ['0.0.0.0', '::'], ['198.51.100.1']), '');
   t.is(judged('localhost', []), '');
 });
 
 test('koi warns of the clients that the next restart would lock out, and of no others', (t) => {
-  t.is(judged('localhost', ['0.0.0.0', '::'], ['127.0.0.1', '::1', ...ALL]), 'bind');
+  t.is(judged('localhost', ['0.0.0.0', '::'], ['127.0.0.1', '::1', ...ALL]), 'a narrower bind');
   t.regex(
     judged('localhost', ['0.0.0.0', '::'], ['192.0.2.1', '198.51.100.1']),
     /\nkeeps-clients warning: clients are connected to 198\.51\.100\.1, where .* list it in bind/,

@@ -83,7 +83,8 @@ export function judgeListening(
     `clients are connected to ${listed(closing, 3)}, where the server will no longer listen after its next restart. ` +
     `To keep that address, list it in ${setting}, together with localhost and any virtual address`;
   return {
-    pending: isWider || lacks ? [setting] : [],
+    // `koi-setup apply` restarts a server that lacks an address, but not one that only has too many.
+    pending: lacks ? [setting] : isWider ? [`a narrower ${setting}`] : [],
     checks:
       isWider && closing.length > 0 ? [checkOf('keeps-clients', 'warning', warning, now)] : [],
   };
