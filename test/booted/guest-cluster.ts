@@ -186,9 +186,10 @@ export class GuestCluster {
   }
 
   /** Types lines of the manual that change the number of services by `change`. */
-  async changeServices(lines: readonly TypedLine[], change: number): Promise<void> {
-    await this.typeLines(lines);
+  async changeServices(lines: readonly TypedLine[], change: number): Promise<readonly string[]> {
+    const said = await this.typeLines(lines);
     this.#services += change;
+    return said;
   }
 
   /** Types a line on all running guests. */

@@ -64,9 +64,16 @@ export function testMysqlPage(
       const adding = page
         .lines(`add-${agent}`)
         .map((one) => ({ ...one, line: one.line + consent }));
-      for (const lines of [adding, applications.lines('address')]) {
-        await cluster.changeServices(lines, 1);
-        await cluster.untilSettled();
+      await cluster.changeServices(adding, 1);
+      await cluster.untilSettled();
+      const [said = ''] = await cluster.changeServices(applications.lines('address'), 1);
+      await cluster.untilSettled();
+      // Debian's server is local. The group has further services here, so add-service only advises the restart.
+      if (/after its next restart.*run `koi-admin restart`/s.test(said)) {
+        await cluster.guest(await untilReady()).type('koi-admin restart');
+        await untilReady();
+        await cluster.guest('c').type('koi-admin promote a --wait');
+        await untilReady();
       }
       await cluster.typeLines(page.lines(`database-${agent}`));
       const [, address = ''] = /address=([\d.]+)/.exec(applications.line('address')) ?? [];
