@@ -186,8 +186,9 @@ export function testMysqlPage(
         const server = await guest.type(`cat ${await ask('select @@pid_file')}`);
         t.is(await guest.property(agent, 'MainPID'), server.trim(), guest.name);
         t.is(await ask('select @@max_connections, @@global.wait_timeout'), '173\t7200', guest.name);
-        const accounts = "select user, host from mysql.user where user like 'koi%'";
-        t.is(await ask(accounts), 'koi\t%', guest.name);
+        const accounts = "select user, host from mysql.user where user like 'koi%' order by 2";
+        const expected = guestNames.map((name) => `koi\t${cluster.network.addressOf(name)}`);
+        t.is(await ask(accounts), expected.join('\n'), guest.name);
         t.is(await ask("show tables from mysql like 'koi%'"), '', guest.name);
         t.notRegex(await ask("show variables like 'rpl_semi_sync%enabled'"), /\tON/, guest.name);
       }
