@@ -348,7 +348,7 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M18',
     edits: [lastMaster('|| isBack ||', '|| isBack || !isBack ||')],
     story: 'the-last-master-is-awaited',
-    promise: { mustHold: 'nobody is master' },
+    promise: { mustHold: 'r-a is master at the end' },
   },
   {
     name: 'a clone counts as a reboot of the master',
