@@ -24,7 +24,15 @@ function addProxied(stage: RunnerStage): void {
   for (const action of ['start', 'promote', 'demote', 'stop', 'status'])
     stage.write(`${HOME}/${action}`, SCRIPT);
   mkdirSync(join(stage.services, 'web'));
-  stage.write('web/koi-service.yaml', 'agent: local/proxy\nunit: a\n', 0o644);
+  stage.write(
+    'web/koi-service.yaml',
+    'agent: local/proxy\nunit: a\nstatus: { every: 1s }\n',
+    0o644,
+  );
+}
+
+function statusesOf(stage: RunnerStage): number {
+  return stage.lines.filter(({ text }) => text === 'status of a').length;
 }
 
 async function promoted(t: ExecutionContext): Promise<RunnerStage> {
@@ -34,6 +42,9 @@ async function promoted(t: ExecutionContext): Promise<RunnerStage> {
   await stage.stateOf('web', 'promoted');
   const copy = join(stage.services, COPY);
   await stage.holds('the copy of the agent', () => existsSync(copy));
+  // A status that is just being started would find its script gone. The next one is a second away.
+  const before = statusesOf(stage);
+  await stage.holds('a status', () => statusesOf(stage) > before);
   return stage;
 }
 
@@ -60,9 +71,8 @@ for (const [what, damage] of Object.entries(DAMAGES)) {
       const stage = await promoted(t);
       damage(stage);
       await stage.line(/^web: it will not be promoted, because /);
-      const statuses = () => stage.lines.filter(({ text }) => text === 'status of a').length;
-      const before = statuses();
-      await stage.holds('two more statuses', () => statuses() >= before + 2);
+      const before = statusesOf(stage);
+      await stage.holds('two more statuses', () => statusesOf(stage) >= before + 2);
       t.is(stage.service('web')?.state, 'promoted');
       stage.order('stopped');
       await stage.line(/^demote of a$/);
