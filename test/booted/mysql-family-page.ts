@@ -12,6 +12,7 @@ import { trialPackage } from './trial-package.ts';
 const page = new MarkedPage('guides/mysql.md');
 const routine = new MarkedPage('operation/routine.md');
 const applications = new MarkedPage('guides/applications.md');
+const [, address = ''] = /address=([\d.]+)/.exec(applications.line('address')) ?? [];
 let cluster: GuestCluster;
 
 /** Waits until both standbys have every confirmed commit. Returns the primary's host. */
@@ -76,7 +77,6 @@ export function testMysqlPage(
         await untilReady();
       }
       await cluster.typeLines(page.lines(`database-${agent}`));
-      const [, address = ''] = /address=([\d.]+)/.exec(applications.line('address')) ?? [];
       const [, password = ''] =
         /identified by '([^']+)'/.exec(page.block(`database-${agent}`)) ?? [];
       const ask = async (statement: string) => {
@@ -186,7 +186,9 @@ export function testMysqlPage(
         const server = await guest.type(`cat ${await ask('select @@pid_file')}`);
         t.is(await guest.property(agent, 'MainPID'), server.trim(), guest.name);
         t.is(await ask('select @@max_connections, @@global.wait_timeout'), '173\t7200', guest.name);
-        const accounts = "select user, host from mysql.user where user like 'koi%' order by 2";
+        // A host that has seen the virtual address on the master admits that one too.
+        const accounts = `select user, host from mysql.user
+          where user like 'koi%' and host <> '${address}' order by 2`;
         const expected = guestNames.map((name) => `koi\t${cluster.network.addressOf(name)}`);
         t.is(await ask(accounts), expected.join('\n'), guest.name);
         t.is(await ask("show tables from mysql like 'koi%'"), '', guest.name);
