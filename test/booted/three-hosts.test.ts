@@ -72,8 +72,10 @@ here('the lines typed by hand make three hosts a cluster', async (t) => {
     const verdicts = await Promise.all(guestNames.map(ask));
     const said = new Set(verdicts.map(({ out }) => out));
     const [one = ''] = said;
-    const ready =
-      /^READY: [abc] is master of koi \(epoch \d+\), [abc] leads, a takeover would take/;
+    const ready = new RegExp(
+      String.raw`^READY: [abc] is master of koi \(epoch \d+\), [abc] leads, ` +
+        String.raw`a takeover would take about \d+ s; nobody is notified .*\n$`,
+    );
     return (said.size === 1 && ready.test(one)) || undefined;
   });
 });
