@@ -74,7 +74,7 @@ here('the lines typed by hand make three hosts a cluster', async (t) => {
     const [one = ''] = said;
     const ready = new RegExp(
       String.raw`^READY: [abc] is master of koi \(epoch \d+\), [abc] leads, ` +
-        String.raw`a takeover would take about \d+ s; nobody is notified .*\n$`,
+        String.raw`a takeover would take about \d+ s; warning: nobody is notified [^;]*\n$`,
     );
     return (said.size === 1 && ready.test(one)) || undefined;
   });
