@@ -57,7 +57,8 @@ const ELECTION_HEARTBEATS = 2.5;
 
 /**
  * What a pause costs a lease, in heartbeats, beyond its own length and the time in which the woken host notices its
- * dead streams. The last renewal may be one heartbeat old, and two are left to reconnect and renew.
+ * dead streams. The last renewal may be one heartbeat old, and two are left to reconnect and renew. An older
+ * one (P11) costs no more, since the silence of a stream counts from its last answer.
  */
 const WAKING_HEARTBEATS = 3;
 

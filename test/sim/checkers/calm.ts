@@ -20,7 +20,8 @@ const OTHERS = 20;
 /**
  * P11: how many messages one daemon needs to send to another in a heartbeat. The leader gets each report of a master,
  * and all electors do if clients ask for the master, or if there is none. A leader sends each heartbeat to a follower,
- * which grants it. All other reports, heartbeats and replies are sent every fifth time.
+ * which grants it. All other reports, heartbeats and replies are sent every fifth time. The calm pace of long
+ * leases needs fewer still.
  */
 function rateOf(way: string, calm: Calm | string, isAsked: boolean): number {
   if (typeof calm === 'string') return 2;

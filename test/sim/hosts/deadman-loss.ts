@@ -1,5 +1,6 @@
 // Kills or pauses a deadman, and lets its runner notice that after a realistic time. The runner then replaces the
 // deadman and finishes the demotion that it had started.
+import { paceOf } from '@koi/lib/base/pace';
 import type { Times } from '../../../services/elector/src/core/facts/options.ts';
 import type { SimProcess } from '../simulation/sim-process.ts';
 import type { SimDeadman } from './sim-deadman.ts';
@@ -19,7 +20,7 @@ interface GuardedRunner {
 const REARMED_LEAST = 2;
 const REARMED_MOST = 20;
 
-/** How long a runner waits for a silent deadman: this many heartbeats, but at least this many milliseconds. */
+/** How long a runner waits for a silent deadman: this many renewals, but at least this many milliseconds. */
 const MISSED_MAX = 3;
 const SILENCE_MIN = 300;
 
@@ -44,10 +45,11 @@ export function endDeadman(runner: GuardedRunner): void {
 export function stopDeadman(runner: GuardedRunner, felt = () => {}): SimProcess | undefined {
   const { deadman } = runner;
   const { process, acting } = deadman;
-  const { heartbeat, demoteGrace } = runner.times;
+  const { demoteGrace } = runner.times;
+  const { calm } = paceOf(runner.times);
   process?.pause(felt);
   const atWork = AT_WORK_TURNS * Math.max(AT_WORK_TURN_MIN, AT_WORK_TURN * demoteGrace);
-  const atRest = Math.max(MISSED_MAX * heartbeat, SILENCE_MIN) + heartbeat;
+  const atRest = Math.max(MISSED_MAX * calm, SILENCE_MIN) + calm;
   missDeadman(runner, process, acting ? atWork : atRest);
   return process;
 }

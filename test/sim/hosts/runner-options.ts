@@ -1,5 +1,6 @@
 // The options of a simulated runner's core: the protocol times that the seed drew, and script timeouts short enough
 // to expire during a storm.
+import { paceOf } from '@koi/lib/base/pace';
 import type { Times } from '../../../services/elector/src/core/facts/options.ts';
 import type { RunnerOptions } from '../../../services/runner/src/core/facts/options.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -23,6 +24,7 @@ export function runnerOptionsOf(
   return {
     ...own,
     heartbeat: times.heartbeat,
+    pace: paceOf(times),
     demoteGrace: times.demoteGrace,
     hasFence: hasWatchdogs,
     statusInterval,

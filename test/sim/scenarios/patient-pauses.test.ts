@@ -37,6 +37,8 @@ function storyOf(seed: number, times: PresetName): string {
     `cluster electors=${letters.length} runners=${letters.length} times=${times} seed=${seed}`,
     `runner-priorities=${letters.map((letter) => (letter === master ? 2 : 1))}`,
     `rates=${letters.map(() => random.oneOf(0.99, 1, 1.01))}`,
+    // P11: a master that no client asks for renews its lease less often.
+    ...(seed % 4 === 0 ? [] : ['unasked']),
     SERVICES[seed % SERVICES.length],
   ];
   const lines = [

@@ -41,14 +41,14 @@ export class InputRouter {
       this.#parts.supervision.demandStatus(now);
     },
     'elector-connected': ({ elector, address }, now) => {
-      this.#parts.electorContact.hear(elector, false, now);
+      this.#parts.electorContact.hear(elector, {}, now);
       this.#parts.reporting.connected(address);
     },
     'elector-lost': ({ elector }) => this.#parts.electorContact.lose(elector),
     'elector-heard': ({ elector, fewer }, now) =>
-      this.#parts.electorContact.hear(elector, fewer, now),
+      this.#parts.electorContact.hear(elector, { fewer }, now),
     assignment: ({ elector, assignment }, now) => {
-      this.#parts.electorContact.hear(elector, assignment.fewer, now);
+      this.#parts.electorContact.hear(elector, assignment, now);
       this.#onAssignment(elector, assignment, now);
     },
     wall: ({ offset }) => {

@@ -17,6 +17,7 @@ export const OPTIONS: RunnerOptions = {
   mode: 'active',
   priority: 0,
   heartbeat: 200,
+  pace: { calm: 200, fewer: 1_000 },
   demoteGrace: 1_000,
   statusInterval: 10_000,
   timeouts: {

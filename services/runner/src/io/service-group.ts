@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import type { ByKind } from '@koi/lib/base/by-kind';
+import { paceOf } from '@koi/lib/base/pace';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { type Config, scriptTimeouts } from '@koi/lib/config/config';
 import { timesDigest } from '@koi/lib/config/config-digest';
@@ -105,6 +106,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const { name: group, config, log, clock, tls, reload, onFault } = options;
   const { cluster, name, electors, timing: times } = config;
   const { heartbeat, demoteGrace } = times;
+  const pace = paceOf(times);
   const { fence } = config.runner;
   const { servicesDirectory, workingDirectory, stateDirectory } = groupDirectoriesOf(config, group);
   const alarms = throttledLog(log, clock);
@@ -141,7 +143,8 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const deadmanLink = new DeadmanLink({
     stateDirectory,
     demoteGrace: record?.lease.demoteGrace ?? demoteGrace,
-    heartbeat,
+    // koi-deadman hears of each renewal, and should not have to wake up between two.
+    heartbeat: pace.calm,
     fence: fence === undefined ? undefined : { file: fence, environment: hookEnvironment },
     hasWatchdog: config.runner.watchdog !== undefined,
     clock,
@@ -288,7 +291,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const processors = availableParallelism();
   const changeable = changeableOf(config, group);
   const hasFence = (fence ?? config.runner.watchdog) !== undefined;
-  const own = { name, session, heartbeat, demoteGrace, processors, hasFence, ...changeable };
+  const own = { name, session, heartbeat, pace, demoteGrace, processors, hasFence, ...changeable };
   const core = new Runner(
     { ...own, boot: identifyBoot(boot), pastTimes: track.times },
     clock.now(),

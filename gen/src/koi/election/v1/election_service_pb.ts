@@ -875,7 +875,7 @@ export type Heard = Message<"koi.election.v1.Heard"> & {
   round: bigint;
 
   /**
-   * Whether the sender needs only every fifth heartbeat now, because it leads or hears a leader (rule P11).
+   * Whether the sender needs fewer heartbeats now, because it leads or hears a leader (rule P11).
    *
    * @generated from field: bool fewer = 2;
    */
@@ -1126,7 +1126,7 @@ export const ElectionService: GenService<{
    * 1. The caller sends Hello. A wrong cluster, protocol or name ends the stream with FAILED_PRECONDITION.
    * 2. The callee sends Welcome, with the same information about itself.
    * 3. The caller sends a Heartbeat every heartbeat, or a Coordinator while it claims a term. The callee replies to each with
-   *    Grant, Refusal or Heard. With Heard, it may ask for every fifth Heartbeat only (rule P11). A caller that receives no
+   *    Grant, Refusal or Heard. With Heard, it may ask for fewer Heartbeats (rule P11). A caller that receives no
    *    reply for three heartbeats, or for two after a message, connects again. With a long lease it waits longer.
    * 4. The caller sends Election, Resign and Store when needed. The callee replies with Answer, Prospect and Stored.
    *

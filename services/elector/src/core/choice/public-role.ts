@@ -4,7 +4,7 @@
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { isEssential, readReplicaStates, servesAsMaster } from '@koi/lib/protocol/report';
 import type { Times } from '../facts/options.ts';
-import type { ReportedEntry, Roster } from './roster.ts';
+import type { ReportedEntry, Roster, RosterEntry } from './roster.ts';
 
 /** A host keeps the role of its last report for this many heartbeats. */
 export const CALLED_HEARTBEATS = 3;
@@ -44,8 +44,8 @@ export class PublicRoles {
   }
 
   /** P11: whether clients rely on all reports of this runner. */
-  needsAll({ report }: ReportedEntry, now: Instant): boolean {
-    return report.state === 'master' && now < this.#askedAt + ASKED_FOR;
+  needsAll({ report }: RosterEntry, now: Instant): boolean {
+    return report?.state === 'master' && now < this.#askedAt + ASKED_FOR;
   }
 
   /** The host that reports that it is master. Undefined if there is none. */

@@ -50,7 +50,7 @@ export type Effect =
       readonly runner: string;
       readonly assignment: Assignment;
     } & OfGroup)
-  /** Acknowledge a runner's report without an assignment. `fewer`: this elector needs only every fifth one (P11). */
+  /** Acknowledge a runner's report without an assignment. `fewer`: this elector needs fewer reports (P11). */
   | ({
       readonly kind: 'heard';
       readonly number: number;

@@ -114,7 +114,7 @@ export type ReplyBody =
     }
   /**
    * Replies to a follower's heartbeat, or in place of a grant that is still being written (P6). `fewer`: the sender
-   * needs only every fifth heartbeat now (P11).
+   * needs fewer heartbeats now (P11).
    */
   | { readonly kind: 'heard'; readonly round: number; readonly fewer: boolean }
   | ({

@@ -7,7 +7,9 @@ import { ASKED_FOR } from '../choice/public-role.ts';
 import { type Driver, LED_AT, lead } from '../elector-core.fixture.ts';
 import { attachAll, HOLDING, led, reporting } from '../mastership/led-cluster.fixture.ts';
 import { follower, HEARTBEAT, leading } from './ballot.fixture.ts';
-import { FEWER_HEARTBEATS, HEARD_HEARTBEATS } from './peers.ts';
+
+/** With the default times. */
+const [FEWER_HEARTBEATS, HEARD_HEARTBEATS] = [5, 3];
 
 const idle = { kind: 'heartbeat', leading: false, term: 0, round: 1 } as const;
 

@@ -2,6 +2,7 @@
 // maintenance. They follow from the committed charter alone (C1, M1, M2, M7, M8).
 
 import { deepEqual } from '@koi/lib/base/deep-equal';
+import { type Pace, paceOf } from '@koi/lib/base/pace';
 import type { Instant } from '@koi/lib/base/time';
 import type { Assignment, Lease, Report, RunnerState, Target } from '@koi/lib/protocol/report';
 import type { DataQuestion } from '../choice/data-question.ts';
@@ -13,7 +14,7 @@ import { describeArrival } from '../choice/service-homes.ts';
 import { isOnTrial, undoneSwitchoverReason } from '../choice/switchover-trial.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
 import { leaseFor } from '../facts/lease-lengths.ts';
-import { LED_HEARTBEATS } from '../leadership/peers.ts';
+import { reliedOnFor } from '../leadership/peers.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { Announcement } from './announcement.ts';
 import type { BulletinPublisher } from './bulletin-publisher.ts';
@@ -23,6 +24,9 @@ import { RestartOrders } from './restart-orders.ts';
 
 /** A master in one of these states must step down. */
 const LOST_STATES: readonly RunnerState[] = ['failed', 'disconnected', 'stopped'];
+
+/** P11, I8: a lease that lacks less than this share of a heartbeat rests on the leader's newest renewal. */
+const FULL_LEASE_SLACK = 0.5;
 
 /** What was last sent to a runner. */
 interface SentAssignment {
@@ -37,7 +41,7 @@ interface SentAssignment {
 /** The part of an assignment that does not change with every report. */
 type StandingOrders = Omit<
   Assignment,
-  'term' | 'sequence' | 'session' | 'number' | 'lease' | 'maintenance' | 'bulletin' | 'fewer'
+  'term' | 'sequence' | 'session' | 'number' | 'lease' | 'maintenance' | 'bulletin' | keyof Pace
 > & { readonly maintenanceChange: number };
 
 export class Assignments {
@@ -105,7 +109,8 @@ export class Assignments {
     if (lease !== undefined) assumedLease.renewed(lease.duration, entry.heardAt);
     this.#sequence += 1;
     const fewer = entry.name !== charter.master && this.#isCalm(now);
-    roster.spare(entry, fewer, now);
+    const calm = this.#maySkipReport(entry, lease, now);
+    roster.spare(entry, fewer ? 'fewer' : calm ? 'calm' : undefined, now);
     this.#lastSent.set(entry.name, { session: entry.session, charter, orders, fewer });
     const assignment: Assignment = {
       ...orders,
@@ -117,6 +122,7 @@ export class Assignments {
       bulletin: this.#publisher.bulletinFor(entry, charter),
       maintenance: this.#maintenanceNews(entry, charter, orders.release, lease),
       fewer,
+      ...(calm && { calm }),
     };
     const { name: runner, via } = entry;
     const told = { runner, assignment, ...(group === undefined ? {} : { group }) };
@@ -161,8 +167,17 @@ export class Assignments {
     const { roster, replication, options } = this.#dependencies;
     const master = roster.get(replication.committed?.master);
     if (master?.report?.state !== 'master') return false;
-    const isHeard = now < master.heardAt + LED_HEARTBEATS * options.times.heartbeat;
+    const isHeard = now < master.heardAt + reliedOnFor(options.times);
     return isHeard && this.reasonToGo(master) === undefined;
+  }
+
+  /** P11: whether a master that gets this lease may leave out its next report. M12: not while clients rely on them. */
+  #maySkipReport(entry: RosterEntry, lease: Lease | undefined, now: Instant): boolean {
+    const { options, publicRoles } = this.#dependencies;
+    const { heartbeat, masterLease } = options.times;
+    if (lease === undefined || paceOf(options.times).calm === heartbeat) return false;
+    const isFull = lease.duration > masterLease - FULL_LEASE_SLACK * heartbeat;
+    return isFull && this.#isCalm(now) && !publicRoles.needsAll(entry, now);
   }
 
   #ordersFor(entry: RosterEntry, charter: Charter, now: Instant): StandingOrders {

@@ -13,7 +13,7 @@ import { RollingRestart } from './rolling-restart.ts';
 export interface LeaderDependencies
   extends Omit<
     MastershipDependencies,
-    'replication' | 'roster' | 'assumedLease' | 'timeline' | 'group'
+    'replication' | 'roster' | 'publicRoles' | 'assumedLease' | 'timeline' | 'group'
   > {
   readonly replication: Replication;
   readonly rosters: GroupRosters;
@@ -49,6 +49,7 @@ export class LeaderState {
       ...(isMain ? {} : { group }),
       replication: new GroupCharter(replication, group),
       roster: rosters.of(group),
+      publicRoles: rosters.publicRoles(group),
       // M2: even a group that is found later may have had a master under an earlier leader.
       assumedLease: new AssumedLease(options.times, residue, startedAt),
       startedAt: now,

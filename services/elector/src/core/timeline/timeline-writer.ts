@@ -4,6 +4,7 @@
 import { type Duration, type Instant, NEVER, type WallTime } from '@koi/lib/base/time';
 import { isLeftBehind } from '@koi/lib/protocol/report';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
+import type { PublicRoles } from '../choice/public-role.ts';
 import type { CharterBook } from '../choice/replication.ts';
 import type { Roster } from '../choice/roster.ts';
 import {
@@ -39,6 +40,7 @@ export interface MastershipDependencies {
   readonly options: ElectorOptions;
   readonly outputs: Outputs;
   readonly roster: Roster;
+  readonly publicRoles: PublicRoles;
   readonly peers: Peers;
   readonly replication: CharterBook;
   /** The group of services. Absent for the services in no group. */

@@ -8,13 +8,12 @@ import { likelySuccessor } from '../choice/rules.ts';
 import type { Charter } from '../facts/charter.ts';
 import { type Reason, reasonFrom, unplanned } from '../facts/reason.ts';
 import type { ClusterView, ElectorView } from '../facts/view.ts';
-import { FEWER_HEARTBEATS, majority } from '../leadership/peers.ts';
+import { CALLED_WITHIN_HEARTBEATS, majority } from '../leadership/peers.ts';
 import { heardRunners } from './heard-runners.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** When an elector returns, the other daemons get this long to reconnect to it, and to report that they have. */
 const SETTLING_MIN: Duration = 5_000;
-const SETTLING_HEARTBEATS = 3 * FEWER_HEARTBEATS;
 
 /** A fault, with the daemon that has reported it. */
 interface BadLink extends LinkFault {
@@ -68,7 +67,7 @@ export function linkWarnings(
  */
 function badLinks(source: ViewSource): readonly BadLink[] {
   const { options, peers, now } = source;
-  const settling = Math.max(SETTLING_MIN, SETTLING_HEARTBEATS * options.times.heartbeat);
+  const settling = Math.max(SETTLING_MIN, CALLED_WITHIN_HEARTBEATS * options.times.heartbeat);
   const peerOf = (name: string) => peers.listed().find((peer) => peer.name === name);
   const isAbsent = (name: string) => {
     const peer = peerOf(name);

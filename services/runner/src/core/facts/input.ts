@@ -142,7 +142,7 @@ export type Input =
       readonly address?: string | undefined;
     }
   | { readonly kind: 'elector-lost'; readonly elector: string }
-  /** An elector has sent a message without an assignment. `fewer`: it needs only every fifth report (P11). */
+  /** An elector has sent a message without an assignment. `fewer`: it needs fewer reports (P11). */
   | { readonly kind: 'elector-heard'; readonly elector: string; readonly fewer?: boolean }
   | { readonly kind: 'assignment'; readonly elector: string; readonly assignment: Assignment }
   | ScriptEvent

@@ -1,4 +1,5 @@
 // Defines the options of koi-runner's core, and chooses the time limit of each script.
+import type { Pace } from '@koi/lib/base/pace';
 import type { Duration } from '@koi/lib/base/time';
 import type { Boot, RunnerMode } from '@koi/lib/protocol/report';
 import type { MeasuredTimes } from './record.ts';
@@ -15,6 +16,7 @@ export interface RunnerOptions {
   /** The services and settings in which this host differs from others on purpose. Absent: none. */
   readonly differs?: readonly string[] | undefined;
   readonly heartbeat: Duration;
+  readonly pace: Pace;
   readonly demoteGrace: Duration;
   /** S4: how long a primary stays suspended at most. Absent or 0: none is suspended. */
   readonly suspendFor?: Duration | undefined;

@@ -1,18 +1,21 @@
 // Notes whether this runner is in contact with any elector, and which ones need all reports (P11). Without contact
 // it counts as disconnected, but its services stay as they are. A master is demoted only when its lease ends.
+import type { Pace } from '@koi/lib/base/pace';
 import { type Duration, describeDuration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Say } from '../facts/effect.ts';
 
 /** After so many heartbeats without a message from any elector, the runner is disconnected. */
 export const SILENT_HEARTBEATS = 3;
 
+type Needs = Partial<Record<keyof Pace, boolean | undefined>>;
+
 export class ElectorContact {
   /** Whether any elector was heard recently. */
   open = false;
   readonly #heartbeat: Duration;
   readonly #say: Say;
-  /** The connected electors, and whether each of them needs only every fifth report (P11). */
-  readonly #fewer = new Map<string, boolean>();
+  /** The connected electors, each with the pace of reports that is enough for it (P11). */
+  readonly #paces = new Map<string, keyof Pace | undefined>();
   #heardAt: Instant = LONG_AGO;
 
   constructor(heartbeat: Duration, say: Say) {
@@ -26,24 +29,29 @@ export class ElectorContact {
 
   /** P11: whether any elector needs every report. */
   get needsAll(): boolean {
-    return [...this.#fewer.values()].includes(false);
+    return [...this.#paces.values()].includes(undefined);
   }
 
-  /** P11: the electors that need only every fifth report. */
+  /** P11: whether the leader needs a report for each renewal of its own lease. */
+  get needsCalm(): boolean {
+    return [...this.#paces.values()].includes('calm');
+  }
+
+  /** P11: the electors that need fewer reports than that. */
   get wantingFewer(): readonly string[] {
-    return [...this.#fewer].flatMap(([elector, fewer]) => (fewer ? [elector] : []));
+    return [...this.#paces].flatMap(([elector, pace]) => (pace === 'fewer' ? [elector] : []));
   }
 
-  /** Records a message from an elector. `fewer`: that elector needs only every fifth report. */
-  hear(elector: string, fewer: boolean | undefined, now: Instant): void {
-    this.#fewer.set(elector, fewer === true);
+  /** Records a message from an elector, and what it says about the reports that it needs. */
+  hear(elector: string, { fewer, calm }: Needs, now: Instant): void {
+    this.#paces.set(elector, fewer ? 'fewer' : calm ? 'calm' : undefined);
     if (!this.open) this.#say('info', 'in contact with the electors');
     this.open = true;
     this.#heardAt = now;
   }
 
   lose(elector: string): void {
-    this.#fewer.delete(elector);
+    this.#paces.delete(elector);
     this.#say('warn', `lost the connection to elector ${elector}`);
   }
 

@@ -133,6 +133,29 @@ test('P11: an elector that needs fewer reports gets every fifth one of those for
   t.deepEqual(unanswered?.except, [], 'the leader does not answer');
 });
 
+test('P11: a runner leaves out one report if the leader allows it, and if no other elector needs it', (t) => {
+  const { heartbeat } = OPTIONS;
+  const trial = new Trial({ pace: { calm: 2 * heartbeat, fewer: 6 * heartbeat } });
+  trial.pass(0);
+  trial.folder();
+  const reportsIn = (heartbeats: number) =>
+    Array.from({ length: heartbeats }).filter(() => {
+      const isSent = reports(trial.pass(heartbeat)).length > 0;
+      if (isSent) trial.assign({ calm: true });
+      return isSent;
+    }).length;
+  trial.feed({ kind: 'elector-heard', elector: 'b', fewer: true });
+  trial.assign({ calm: true });
+  t.is(reportsIn(12), 6);
+  t.false(trial.report?.leaderUnheard);
+  trial.feed({ kind: 'elector-heard', elector: 'b', fewer: false });
+  trial.assign({ calm: true });
+  t.is(reportsIn(12), 12);
+  trial.feed({ kind: 'elector-heard', elector: 'b', fewer: true });
+  trial.pass(2 * heartbeat);
+  t.is(reports(trial.pass(4 * heartbeat)).length, 4, 'the leader does not answer');
+});
+
 test('P10: after a daemon has stood still, its reports mention that for a while, with the age', (t) => {
   const trial = Trial.standby(WEB);
   t.is(trial.report?.standstill, undefined);
