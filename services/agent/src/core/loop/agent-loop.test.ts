@@ -6,8 +6,9 @@ import type { Decisions } from '../decisions.ts';
 import { type CallMemory, type Outcome, withOutcome } from '../facts/call-memory.ts';
 import type { AnyStep, End, Move, Reports } from '../facts/move.ts';
 import { ON_A } from '../synchronous/snapshots.fixture.ts';
-import { AgentLoop, IDLE_MAX, UNWINDS_WITHIN, WATCHES_EVERY } from './agent-loop.ts';
+import { AgentLoop, IDLE_MAX, UNWINDS_WITHIN } from './agent-loop.ts';
 import type { AgentEffect, AgentInput, CallOrder, WorkResult } from './loop-events.ts';
+import { DOZING, WATCHES_EVERY } from './watch-pace.ts';
 
 interface Snapshot {
   /** Without a move, no rule decides. */
@@ -44,6 +45,7 @@ class LoopTrial {
     return {
       tables: {},
       noMemory: { startedAt: 0, outcomes: [] },
+      mayDoze: true,
       decide: ({ move }, _invocation, memory) => {
         if (move === undefined) throw new Error('no rule decides');
         this.memories.push(memory);
@@ -377,6 +379,58 @@ test('an idle loop has one deadline a second, whatever wakes it between them', (
   trial.now = WATCHES_EVERY;
   t.deepEqual(trial.feed({ kind: 'time' }), ['check-dismissal', THOROUGH_LOOK]);
   t.is(trial.deadline, 2 * WATCHES_EVERY);
+});
+
+const STEADY = { ...TOLD, rest: 5_000 };
+
+/** Answers a status every five seconds, and each watch, with the same reports. Returns the number of watches. */
+function watchesIn(trial: LoopTrial, seconds: number, reports: Reports): number {
+  const snapshot = { move: { ...OK, reports } };
+  let watches = 0;
+  for (let second = 0; second < seconds; second += 1) {
+    if (second % 5 === 0) trial.decide('status', snapshot);
+    if (trial.pass(1_000).length === 0) continue;
+    watches += 1;
+    trial.see(snapshot);
+  }
+  return watches;
+}
+
+test('a steady server that has been idle for a while is watched only once between two statuses', (t) => {
+  const trial = new LoopTrial();
+  t.is(watchesIn(trial, DOZING.after / 1_000, STEADY), DOZING.after / WATCHES_EVERY);
+  watchesIn(trial, 5, STEADY);
+  t.is(watchesIn(trial, 60, STEADY), 12);
+  t.is(watchesIn(trial, 10, { ...STEADY, durable: '1.6' }), 10, 'a status has seen a commit');
+});
+
+test('a watch that sees a commit ends the dozing', (t) => {
+  const trial = new LoopTrial();
+  watchesIn(trial, 60, STEADY);
+  trial.decide('status', { move: { ...OK, reports: STEADY } });
+  t.deepEqual(trial.pass(DOZING.every), [THOROUGH_LOOK]);
+  t.deepEqual(trial.see(changed({ durable: '1.6' })), ['ask-status']);
+  t.is(trial.deadline, trial.now + WATCHES_EVERY);
+});
+
+test('on a busy server a status replaces the watch, as long as koi-runner runs one', (t) => {
+  const trial = new LoopTrial();
+  const commit = (durable: string) => {
+    trial.decide('status', { move: { ...OK, reports: { ...STEADY, durable } } });
+    return trial.pass(WATCHES_EVERY);
+  };
+  t.deepEqual(['1.6', '1.7', '1.8', '1.9'].flatMap(commit), [
+    THOROUGH_LOOK,
+    THOROUGH_LOOK,
+    'ask-status',
+    'ask-status',
+  ]);
+  t.deepEqual(trial.pass(WATCHES_EVERY), [THOROUGH_LOOK], 'no status runs in maintenance');
+  t.deepEqual(commit('1.9'), [THOROUGH_LOOK], 'the commits have ended');
+});
+
+test('a server that is not steady is watched each second, however long nothing changes', (t) => {
+  t.is(watchesIn(new LoopTrial(), 90, TOLD), 90);
 });
 
 test("root's steps of jobs wait for a call, and an interrupted one for the next call", (t) => {

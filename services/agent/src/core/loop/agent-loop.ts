@@ -9,9 +9,7 @@ import type { Invocation } from '../facts/invocation.ts';
 import type { AnyStep, End, Move } from '../facts/move.ts';
 import type { AgentEffect, AgentInput, CallOrder, Failure, WorkResult } from './loop-events.ts';
 import { statusFingerprintOf } from './status-fingerprint.ts';
-
-/** The interval at which the agent observes the server between calls. */
-export const WATCHES_EVERY: Duration = 1_000;
+import { WatchPace } from './watch-pace.ts';
 
 /** How long an observation waits for the server. Actions that stop the server need no answer, and wait less. */
 const ANSWERS_WITHIN: Duration = 3_000;
@@ -82,21 +80,21 @@ export class AgentLoop<
   readonly #rootRequests: number[] = [];
   /** When the process exits unless the work of an interrupted call has ended. */
   #unwoundBy = NEVER;
-  #watchAt: Instant;
+  readonly #pace: WatchPace;
   #calledAt: Instant;
   #isOver = false;
 
   constructor(decisions: Decisions<Snapshot, Step, Findings, Memory>, now: Instant) {
     this.#decisions = decisions;
     this.#memory = decisions.noMemory;
-    this.#watchAt = now + WATCHES_EVERY;
+    this.#pace = new WatchPace(decisions.mayDoze === true, now);
     this.#calledAt = now;
   }
 
   get deadline(): Instant {
     if (this.#isOver) return NEVER;
     const pausesUntil = this.#work?.kind === 'pause' ? this.#work.until : NEVER;
-    return earliest(this.#watchAt, this.#unwoundBy, pausesUntil);
+    return earliest(this.#pace.deadline, this.#unwoundBy, pausesUntil);
   }
 
   /** Handles one input, and returns the effects to carry out, in order. */
@@ -136,9 +134,10 @@ export class AgentLoop<
     }
     const work = this.#work;
     const effects = work?.kind === 'pause' && now >= work.until ? this.#observe(work.call) : [];
-    if (now < this.#watchAt) return effects;
-    this.#watchAt = now + WATCHES_EVERY;
-    return [...effects, { kind: 'check-dismissal' }, ...this.#watch(now)];
+    if (now < this.#pace.deadline) return effects;
+    const needsStatus = this.#pace.take(now) === 'status' && this.#work === undefined;
+    const look: Effects<Call, Step> = needsStatus ? [{ kind: 'ask-status' }] : this.#watch(now);
+    return [...effects, { kind: 'check-dismissal' }, ...look];
   }
 
   /** Records the work as the present one, and returns its ticket. */
@@ -217,7 +216,9 @@ export class AgentLoop<
       // After a failed observation the status meets the same error, and reports it.
       const isQuiet =
         result.kind === 'observed' && this.#isQuiet(result.snapshot, work.invocation, now);
-      return isQuiet ? [] : [{ kind: 'ask-status' }];
+      if (isQuiet) return [];
+      this.#pace.stopDozing(now);
+      return [{ kind: 'ask-status' }];
     }
     this.#recordSuccess(work, result, now);
     const { call } = work;
@@ -334,7 +335,10 @@ export class AgentLoop<
   #answer(call: Call, end: End, rule: string, now: Instant): Effects<Call, Step> {
     const { action } = call.invocation;
     const isStopped = action === 'stop' && end.ending === 'ok';
+    const before = this.#lastStatusFingerprint;
     this.#lastStatusFingerprint = action === 'status' ? statusFingerprintOf(end) : undefined;
+    const isSteady = action === 'status' && end.reports?.rest !== undefined;
+    this.#pace.noteAnswer({ isSteady, hasNews: this.#lastStatusFingerprint !== before }, now);
     this.#endCall(now);
     return [
       // koi-runner logs why a host declines.

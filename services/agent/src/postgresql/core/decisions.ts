@@ -162,6 +162,7 @@ export const POSTGRES_DECISIONS: Decisions<
 > = {
   ...COMMON,
   noMemory: { ...COMMON.noMemory, usesArchive: false },
+  mayDoze: true,
   decide: (snapshot, invocation, before, now) => {
     const own = rememberArchive(snapshot, before, now);
     const decision = COMMON.decide(snapshot, invocation, own, now);
