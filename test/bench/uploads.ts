@@ -17,7 +17,7 @@ import {
 } from '../daemons/files/files-cluster.ts';
 import { BIN } from '../databases/postgresql/postgres-files.ts';
 import { type Figure, meanWithError, median, type Result } from './figure.ts';
-import type { Speed } from './postgresql/pgbench-load.ts';
+import { type Speed, tailOf } from './postgresql/pgbench-load.ts';
 import { PlainServer } from './postgresql/plain-server.ts';
 
 const UPLOADS_PER_SECOND = 20;
@@ -85,8 +85,9 @@ async function takeTurn(server: PlainServer, { files, speeds }: Side): Promise<S
 }
 
 function compare(own: Side, released: Side): readonly Result[] {
-  const cost = (key: keyof Speed, unit: string) => {
-    const valuesOf = ({ speeds }: Side) => speeds.map((speed) => speed[key]);
+  const cost = (key: 'rate' | 'tail', unit: string) => {
+    const valuesOf = ({ speeds }: Side) =>
+      speeds.map((speed) => (key === 'rate' ? speed.rate : tailOf(speed)));
     const [ours, theirs] = [valuesOf(own), valuesOf(released)];
     const percent = meanWithError(theirs).mean / (key === 'rate' ? -100 : 100);
     const { mean, error } = meanWithError(
@@ -151,7 +152,8 @@ export const uploadsFigure: Figure = {
       for (let round = 0; round < rounds; round += 1) {
         // A machine that gets slower or faster favors neither.
         for (const side of round % 2 === 0 ? [own, released] : [released, own]) {
-          const { rate, tail } = await takeTurn(server, side);
+          const speed = await takeTurn(server, side);
+          const [rate, tail] = [speed.rate, tailOf(speed)];
           note(`${side.name}: ${rate.toFixed(0)} a second, 99 % within ${tail.toFixed(2)} ms`);
         }
       }

@@ -1,268 +1,230 @@
-// Measures what koi costs a healthy database: pgbench under each manager, and on the same replication without one.
-// The clusters take short turns, so that a slow minute of the machine concerns all. The processes of the waiting ones
-// are stopped. They are not restarted, since Node needs more CPU time in its first minutes.
+// Measures what a manager costs a healthy database. pgbench runs in many short pairs on one cluster: once as usual, and
+// once while the manager's processes are stopped. Both runs of a pair thus have the same servers and the same moment.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
-import { PRESETS, type PresetName } from '@koi/lib/config/timing-rules';
-import { type PausedHost, pauseHost } from '../../daemons/cluster/host-pause.ts';
+import { signalProcess } from '../../daemons/cluster/host-processes.ts';
 import { TestNetwork } from '../../daemons/cluster/test-network.ts';
-import { type Figure, meanWithError, median, type Result } from '../figure.ts';
-import { managerCpuOf, WARM_UP } from '../idle-hosts.ts';
-import { koiPostgres, koiPostgresPatient, koiPostgresVirtual } from './koi-postgres.ts';
-import { koiRelease } from './koi-release.ts';
-import {
-  type ManagedPostgres,
-  type PostgresManager,
-  SERVER_HOSTS,
-  SETTINGS_QUERY,
-  untilReplayed,
-} from './managed-postgres.ts';
+import { type Figure, meanWithError, type Result } from '../figure.ts';
+import { isPostgres, managerCpuOf, WARM_UP } from '../idle-hosts.ts';
+import { koiPostgres, koiPostgresVirtual } from './koi-postgres.ts';
+import { koiReleaseVirtual } from './koi-release.ts';
+import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import { patroni } from './patroni.ts';
-import { fillDatabase, measureSpeed, type Speed } from './pgbench-load.ts';
-import {
-  ONE_CORE,
-  PINNED_APART,
-  PINNED_SERVERS,
-  type Placement,
-  place,
-  SPARE_CORE,
-  unpinSelf,
-} from './placements.ts';
-import { openUnmanaged } from './unmanaged.ts';
+import { fillDatabase, measureSpeed, tailOf } from './pgbench-load.ts';
 
-/** In percent: of the rate and the average latency, and of the 99th percentile. */
-const COST_MAX = 5;
-const TAIL_COST_MAX = 25;
+/** In percent, for koi with `virtual`: of the rate, and of the 99th percentile. */
+const COST_MAX = { rate: 3, tail: 25 } as const;
 
-/** 75 MB, which fit into `shared_buffers`. Waits for the disk would hide koi's share. */
+/** Pairs are added until the standard error of the drop in the rate is at most this many points. */
+const ERROR_MAX = 2;
+
+/** 75 MB, which fit into `shared_buffers`. Waits for the disk would hide the manager's share. */
 const SCALE = 5;
+const CLIENTS = 4;
 
-interface Load {
-  readonly clients: number;
-  readonly placement: Placement;
+/** The length of a run. Two of them in a row are shorter than the pause that `virtual` tolerates. */
+const SECONDS = 1;
+
+/** Each round has so many pairs, which gives it enough transactions for a 99th percentile. */
+const PAIRS = 6;
+const ROUNDS_MIN = 8;
+const ROUNDS_MAX = 30;
+
+/** The time in which a woken manager catches up on what it has missed. It does not count. */
+const CATCHING_UP: Duration = 500;
+
+/** The runs of one kind within a round. */
+interface Runs {
+  readonly rates: number[];
+  readonly latencies: Duration[];
 }
 
-const SATURATED: readonly Load[] = [1, 4].map((clients) => ({ clients, placement: ONE_CORE }));
+type Round = Readonly<Record<'managed' | 'bare', Runs>>;
 
-/** These follow `SATURATED`, so the primary's manager begins on the core of its server. */
-const UNSATURATED: readonly Load[] = [PINNED_SERVERS, SPARE_CORE, PINNED_APART].map(
-  (placement) => ({
-    clients: 1,
-    placement,
-  }),
-);
-
-const SECONDS = 6;
-const ROUNDS = 8;
-
-/** koi gets over its pause, and the server logs most whole pages after the checkpoint. */
-const UNCOUNTED_SECONDS = 4;
-
-const START_QUERY = 'select pg_postmaster_start_time()';
-
-interface Sample extends Speed {
-  readonly load: Load;
-  /** All processes of the three hosts but PostgreSQL's, in percent of one core. */
-  readonly cpu: number;
-}
-
-interface Side {
+/** One manager's cluster. */
+class Side {
   readonly name: string;
-  readonly network: TestNetwork;
-  readonly servers: ManagedPostgres;
-  readonly loads: readonly Load[];
-  /** How long the manager takes to suspend a primary that is cut off. */
-  readonly suspendsWithin: Duration;
-  /** The start times of all servers that have been its primary. */
-  readonly starts: Set<string>;
-  readonly samples: Sample[];
-  readonly paused: PausedHost[];
-}
+  readonly rounds: Round[] = [];
+  /** Of all processes but PostgreSQL's, on three hosts, while they ran during pgbench. In seconds. */
+  readonly usage = { cpu: 0, time: 0 };
+  readonly #network: TestNetwork;
+  readonly #servers: ManagedPostgres;
+  #stopped: readonly number[] = [];
+  #primary = '';
 
-/** A sudden pause would end in a failover. After an outage of the network, the same primary continues. */
-async function pause({ network, paused, suspendsWithin }: Side): Promise<void> {
-  const restore = network.stopSwitch();
-  await sleep(suspendsWithin);
-  for (const host of SERVER_HOSTS) paused.push(pauseHost(network, host));
-  restore();
-}
-
-function wake({ paused }: Side): void {
-  for (const host of paused.splice(0)) host.wake();
-}
-
-/** Leaves no unwritten pages for the next turn of any cluster. */
-async function checkpoint({ servers }: Side): Promise<void> {
-  const primary = await servers.untilReady();
-  for (const host of new Set([primary, ...SERVER_HOSTS])) servers.sql(host, 'checkpoint');
-}
-
-async function prepare(side: Side): Promise<void> {
-  const { name, network, servers } = side;
-  const primary = await servers.untilReady();
-  servers.sql(primary, 'grant create on schema public to app');
-  await fillDatabase(network, primary, SCALE);
-  console.log(`  ${name}: ${servers.sql(primary, SETTINGS_QUERY)}`);
-  side.starts.add(servers.sql(primary, START_QUERY));
-  await checkpoint(side);
-}
-
-function describeLoad({ clients, placement }: Load): string {
-  return `pgbench -c ${clients}, ${placement.name}`;
-}
-
-async function takeTurn(side: Side, note: (text: string) => void): Promise<void> {
-  const { name, network, servers, loads, samples } = side;
-  wake(side);
-  const primary = await servers.untilReady();
-  place(network, primary, ONE_CORE);
-  const most = Math.max(...loads.map(({ clients }) => clients));
-  await measureSpeed(network, primary, most, UNCOUNTED_SECONDS);
-  for (const load of loads) {
-    place(network, primary, load.placement);
-    // After a pause, a standby can seem to stream while its connection waits for a retransmission.
-    await untilReplayed(servers, primary);
-    const [start, before] = [performance.now(), managerCpuOf(network)];
-    const speed = await measureSpeed(network, primary, load.clients, SECONDS);
-    const cpu = (100 * (managerCpuOf(network) - before)) / ((performance.now() - start) / 1_000);
-    samples.push({ ...speed, load, cpu });
-    const latency = `${speed.latency.toFixed(2)} ms, 99 % within ${speed.tail.toFixed(2)} ms`;
-    note(
-      `${name} on ${primary}, ${describeLoad(load)}: ${speed.rate.toFixed(0)} a second, ${latency}`,
-    );
+  constructor(name: string, network: TestNetwork, servers: ManagedPostgres) {
+    this.name = name;
+    this.#network = network;
+    this.#servers = servers;
   }
-  side.starts.add(servers.sql(primary, START_QUERY));
-  await checkpoint(side);
-  await pause(side);
+
+  async fill(): Promise<void> {
+    const primary = await this.#servers.untilReady();
+    this.#servers.sql(primary, 'grant create on schema public to app');
+    await fillDatabase(this.#network, primary, SCALE);
+  }
+
+  stopManager(): void {
+    const all = SERVER_HOSTS.flatMap((host) => this.#network.processesOf(host));
+    this.#stopped = all.filter((id) => !isPostgres(id));
+    for (const id of this.#stopped) signalProcess(id, 'SIGSTOP');
+  }
+
+  wakeManager(): void {
+    for (const id of this.#stopped) signalProcess(id, 'SIGCONT');
+    this.#stopped = [];
+  }
+
+  /** Waits until the woken manager has its primary again. With short leases, the pause has cost the master its own. */
+  async #resume(): Promise<void> {
+    this.wakeManager();
+    await sleep(CATCHING_UP);
+    const primary = await this.#servers.untilReady();
+    if (primary !== this.#primary) pin(this.#network, primary);
+    this.#primary = primary;
+  }
+
+  /** Ends a long pause, and warms the servers up. The dearest case is a primary on the leader's host. */
+  async begin(): Promise<void> {
+    await this.#resume();
+    await this.#servers.promoteLeader?.();
+    await this.#resume();
+    await measureSpeed(this.#network, this.#primary, CLIENTS, 5 * SECONDS);
+  }
+
+  /** The order within a pair alternates, so that a trend of the machine favours neither kind. */
+  async playRound(): Promise<Round> {
+    const round: Round = {
+      managed: { rates: [], latencies: [] },
+      bare: { rates: [], latencies: [] },
+    };
+    for (let pair = 0; pair < PAIRS; pair += 2) {
+      await this.#runManaged(round.managed);
+      this.stopManager();
+      await this.#run(round.bare);
+      await this.#run(round.bare);
+      await this.#resume();
+      await this.#runManaged(round.managed);
+    }
+    this.rounds.push(round);
+    return round;
+  }
+
+  async #runManaged(runs: Runs): Promise<void> {
+    const [before, start] = [managerCpuOf(this.#network), performance.now()];
+    await this.#run(runs);
+    this.usage.time += (performance.now() - start) / 1_000;
+    this.usage.cpu += managerCpuOf(this.#network) - before;
+  }
+
+  async #run(runs: Runs): Promise<void> {
+    const { rate, latencies } = await measureSpeed(this.#network, this.#primary, CLIENTS, SECONDS);
+    runs.rates.push(rate);
+    runs.latencies.push(...latencies);
+  }
+
+  /** Stops the manager, and leaves no unwritten pages for the turn of another cluster. */
+  end(): void {
+    for (const host of SERVER_HOSTS) this.#servers.sql(host, 'checkpoint');
+    this.stopManager();
+  }
 }
 
-async function takeTurns(sides: readonly Side[], rounds: number, note: (text: string) => void) {
-  // Fewer rounds are only for trying the bench itself.
-  if (rounds >= ROUNDS) {
+/** Gives the primary's host the first core. The other hosts share the second with pgbench, which inherits ours. */
+function pin(network: TestNetwork, primary: string): void {
+  pinSelf('1');
+  for (const host of SERVER_HOSTS) {
+    // This fails for a process that has just exited.
+    for (const id of network.processesOf(host))
+      spawnSync('taskset', ['-apc', host === primary ? '0' : '1', `${id}`]);
+  }
+}
+
+function pinSelf(cores: string): void {
+  execFileSync('taskset', ['-apc', cores, `${process.pid}`]);
+}
+
+function rateOf({ rates }: Runs): number {
+  return meanWithError(rates).mean;
+}
+
+/** By how many percent a value is higher under the manager, and the two means from which that follows. */
+function riseOf(rounds: readonly Round[], valueIn: (runs: Runs) => number) {
+  const meanOf = (kind: keyof Round) => meanWithError(rounds.map((one) => valueIn(one[kind]))).mean;
+  const [managed, bare] = [meanOf('managed'), meanOf('bare')];
+  // Dividing by each round's own value would turn noise into a cost.
+  const rises = rounds.map((one) => (100 * (valueIn(one.managed) - valueIn(one.bare))) / bare);
+  return { ...meanWithError(rises), managed, bare };
+}
+
+function resultsOf({ name, rounds, usage }: Side): readonly Result[] {
+  const [rate, tail] = [riseOf(rounds, rateOf), riseOf(rounds, tailOf)];
+  const bounds = name === koiPostgresVirtual.name ? COST_MAX : undefined;
+  const remarkOn = ({ error, managed, bare }: typeof rate, unit: string) =>
+    `standard error ${error.toFixed(1)} in ${rounds.length * PAIRS} pairs; ` +
+    `${managed.toFixed(1)} ${unit}, without it ${bare.toFixed(1)}`;
+  const result = (what: string, value: number, remark: string, bound?: number): Result => ({
+    what: `${name}: pgbench, ${what}`,
+    value,
+    unit: '%',
+    bound: bound ?? Number.POSITIVE_INFINITY,
+    remark,
+  });
+  return [
+    result('fewer transactions', -rate.mean, remarkOn(rate, 'a second'), bounds?.rate),
+    result('more latency at the 99th percentile', tail.mean, remarkOn(tail, 'ms'), bounds?.tail),
+    result("the manager's share of a core, on three hosts", (100 * usage.cpu) / usage.time, ''),
+  ];
+}
+
+/** `most`: a limit on the rounds. One below `ROUNDS_MIN` is only for trying the bench, and skips the warm-up. */
+async function takeTurns(sides: readonly Side[], most: number, note: (text: string) => void) {
+  if (most >= ROUNDS_MIN) {
     console.log(`  ${WARM_UP / 1_000} s to warm up`);
     await sleep(WARM_UP);
   }
-  for (const side of sides) await pause(side);
-  for (let round = 0; round < rounds; round += 1)
-    for (const side of sides) await takeTurn(side, note);
+  for (const side of sides) side.end();
+  for (const side of sides) {
+    const { name, rounds } = side;
+    const isExact = () => rounds.length >= ROUNDS_MIN && riseOf(rounds, rateOf).error <= ERROR_MAX;
+    await side.begin();
+    while (rounds.length < most && !isExact()) {
+      const { managed, bare } = await side.playRound();
+      note(`${name}: ${rateOf(managed).toFixed(0)} a second, without ${rateOf(bare).toFixed(0)}`);
+    }
+    side.end();
+  }
 }
 
-function spread(values: readonly number[], unit: string): string {
-  const [middle, least, most] = [median(values), Math.min(...values), Math.max(...values)].map(
-    (value) => Number(value.toPrecision(3)),
-  );
-  return `median ${middle} ${unit}, ${least} to ${most}`;
-}
-
-function compare(managed: Side, bare: Side, load: Load): readonly Result[] {
-  const title = `${managed.name}: ${describeLoad(load)}`;
-  const valuesOf = ({ samples }: Side, key: keyof Speed | 'cpu') =>
-    samples.filter((one) => one.load === load).map((one) => one[key]);
-  const cost = (key: keyof Speed, what: string, unit: string, bound: number): Result => {
-    const [ours, theirs] = [valuesOf(managed, key), valuesOf(bare, key)];
-    // Dividing by each round's own value would turn noise into a cost.
-    const percent = meanWithError(theirs).mean / (key === 'rate' ? -100 : 100);
-    const { mean, error } = meanWithError(
-      ours.map((value, round) => (value - (theirs[round] ?? Number.NaN)) / percent),
-    );
-    const both = `${spread(ours, unit)}; ${bare.name}: ${spread(theirs, unit)}`;
-    const remark = `standard error ${error.toFixed(1)} in ${ours.length} rounds; ${both}`;
-    return { what: `${title}, ${what}`, value: mean, unit: '%', bound, remark };
-  };
-  return [
-    cost('rate', 'fewer transactions', 'a second', COST_MAX),
-    cost('latency', 'more average latency', 'ms', COST_MAX),
-    cost('tail', 'more latency at the 99th percentile', 'ms', TAIL_COST_MAX),
-    {
-      what: `${title}, the manager's share of one core, for three hosts together`,
-      value: median(valuesOf(managed, 'cpu')),
-      unit: '%',
-      bound: Number.POSITIVE_INFINITY,
-      remark: spread(valuesOf(managed, 'cpu'), '%'),
-    },
-  ];
-}
-
-function resultsOf(managed: Side, bare: Side): readonly Result[] {
-  return [
-    ...managed.loads.flatMap((load) => compare(managed, bare, load)),
-    {
-      what: `${managed.name}: restarts and changes of the primary`,
-      value: managed.starts.size - 1,
-      unit: '',
-      bound: 0,
-      remark: 'they spoil the comparison',
-    },
-  ];
-}
-
-/** Only the first manager's results have bounds. */
-function costFigure(
-  name: string,
-  timing: PresetName,
-  loads: readonly Load[],
-  ...managers: readonly PostgresManager[]
-): Figure {
-  const { masterLease, demoteGrace } = PRESETS[timing];
+function costFigure(name: string, managers: readonly PostgresManager[]): Figure {
   return {
     name: `healthy-${name}`,
-    rounds: ROUNDS,
-    places: (1 + managers.length) * loads.length,
+    rounds: ROUNDS_MAX,
+    places: managers.length,
     async measure(rounds, note) {
-      const closes: (() => unknown)[] = [unpinSelf];
-      const openSide = async (
-        name: string,
-        open: PostgresManager['open'],
-        suspendsWithin: Duration,
-      ) => {
+      const sides: Side[] = [];
+      await using cleanups = new AsyncDisposableStack();
+      cleanups.defer(() => pinSelf(`0-${cpus().length - 1}`));
+      for (const { name, missing, describe, open } of managers) {
+        console.log(missing === undefined ? describe() : `${name} is not measured: ${missing}`);
+        if (missing !== undefined) continue;
         const network = await TestNetwork.open([...SERVER_HOSTS, 'client']);
-        closes.unshift(() => network.close());
-        const side: Side = {
-          name,
-          network,
-          servers: await open(network),
-          loads,
-          suspendsWithin,
-          starts: new Set(),
-          samples: [],
-          paused: [],
-        };
-        closes.unshift(() => {
-          wake(side);
-          return side.servers.close();
-        });
-        await prepare(side);
-        return side;
-      };
-      try {
-        const bare = await openSide('no manager', openUnmanaged, 0);
-        const managed: Side[] = [];
-        for (const manager of managers) {
-          const { name, missing, open } = manager;
-          console.log(
-            missing === undefined ? manager.describe() : `${name} is not measured: ${missing}`,
-          );
-          if (missing === undefined)
-            managed.push(
-              await openSide(name, open, manager === patroni ? 0 : masterLease + demoteGrace),
-            );
-        }
-        await takeTurns([bare, ...managed], rounds, note);
-        const [own = [], ...others] = managed.map((side) => resultsOf(side, bare));
-        return [
-          ...own,
-          ...others.flat().map((one) => ({ ...one, bound: Number.POSITIVE_INFINITY })),
-        ];
-      } finally {
-        for (const close of closes) await close();
+        cleanups.defer(() => network.close());
+        const servers = cleanups.adopt(await open(network), (opened) => opened.close());
+        const side = new Side(name, network, servers);
+        cleanups.defer(() => side.wakeManager());
+        await side.fill();
+        sides.push(side);
       }
+      await takeTurns(sides, rounds, note);
+      return sides.flatMap(resultsOf);
     },
   };
 }
 
 export const healthyCostFigures: readonly Figure[] = [
-  costFigure('default', 'default', [...SATURATED, ...UNSATURATED], koiPostgres, patroni),
-  costFigure('release', 'default', SATURATED, koiPostgres, koiRelease),
-  costFigure('virtual', 'virtual', SATURATED, koiPostgresVirtual),
-  costFigure('patient', 'patient', SATURATED, koiPostgresPatient),
+  costFigure('virtual', [koiPostgresVirtual, koiReleaseVirtual, patroni]),
+  costFigure('default', [koiPostgres]),
 ];

@@ -1,5 +1,6 @@
 // Runs PostgreSQL with koi's own agent on three hosts, for the comparison with other managers.
 import { join } from 'node:path';
+import { paceOf } from '@koi/lib/base/pace';
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import { VERSION } from '@koi/lib/base/version';
@@ -37,7 +38,7 @@ function koiWith(name: string, options: ClusterOptions): PostgresManager {
   return {
     name,
     missing: undefined,
-    cycle: PRESETS[preset].heartbeat,
+    cycle: paceOf(PRESETS[preset]).calm,
     describe: () => `koi ${VERSION}, timing ${preset} ${JSON.stringify(PRESETS[preset])}`,
     open: (network) => openKoi(network, options),
   };
@@ -50,8 +51,7 @@ export interface KoiPostgres extends ManagedPostgres {
 export async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<KoiPostgres> {
   const cluster = new DatabaseCluster(POSTGRESQL, {
     ...options,
-    // healthy-cost.ts keeps a primary suspended while other clusters have their turns.
-    times: { status: STATUS_DEFAULT, suspendFor: 300_000, ...options.times },
+    times: { status: STATUS_DEFAULT, ...options.times },
     network,
     patience: PATIENCE,
     // PostgreSQL must be the only service, since only it is measured.

@@ -7,7 +7,6 @@ import { promisify } from 'node:util';
 import type { Duration } from '@koi/lib/base/time';
 import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
 import { BIN } from '../../databases/postgresql/postgres-files.ts';
-import { meanWithError } from '../figure.ts';
 
 /** Each unit has 15 MB. A small scale is for trying the bench itself. */
 const SCALE = Number(process.env['KOI_BENCH_SCALE'] ?? 70);
@@ -69,10 +68,14 @@ export async function startLoad(network: TestNetwork, primary: string): Promise<
 export interface Speed {
   /** Transactions a second. */
   readonly rate: number;
-  /** The average. */
-  readonly latency: Duration;
-  /** The 99th percentile. */
-  readonly tail: Duration;
+  /** Of each transaction. */
+  readonly latencies: readonly Duration[];
+}
+
+/** The 99th percentile of the latencies. */
+export function tailOf({ latencies }: Pick<Speed, 'latencies'>): Duration {
+  const sorted = latencies.toSorted((one, other) => one - other);
+  return sorted[Math.floor(sorted.length * 0.99)] ?? Number.NaN;
 }
 
 /** Lets clients write as fast as they can. Throws if one of them loses its connection. */
@@ -86,17 +89,22 @@ export async function measureSpeed(
   const logs = mkdtempSync('/dev/shm/koi-pgbench-');
   try {
     const { stdout } = await promisify(execFile)(
-      ...pgbench(network, primary, `--client=${clients}`, `--time=${seconds}`, '--log'),
+      ...pgbench(
+        network,
+        primary,
+        '--no-vacuum',
+        `--client=${clients}`,
+        `--time=${seconds}`,
+        '--log',
+      ),
       { cwd: logs, timeout: SECONDS_MAX * 1_000 },
     );
     const rate = Number(/^tps = ([\d.]+)/m.exec(stdout)?.[1]);
-    const times = readdirSync(logs)
+    const latencies = readdirSync(logs)
       .flatMap((name) => readFileSync(join(logs, name), 'utf8').trimEnd().split('\n'))
-      .map((line) => Number(line.split(' ')[2]) / 1_000)
-      .toSorted((one, other) => one - other);
-    const tail = times[Math.floor(times.length * 0.99)];
-    if (!rate || !tail) throw new Error(`pgbench has measured nothing: ${stdout}`);
-    return { rate, latency: meanWithError(times).mean, tail };
+      .map((line) => Number(line.split(' ')[2]) / 1_000);
+    if (!rate) throw new Error(`pgbench has measured nothing: ${stdout}`);
+    return { rate, latencies };
   } finally {
     rmSync(logs, { recursive: true });
   }
