@@ -1,4 +1,5 @@
-// Installs Debian 13's Redmine on a guest, with PostgreSQL, Apache and Passenger, as its README.Debian says.
+// Installs Debian 13's Redmine on a guest, with PostgreSQL, Apache and Passenger, as its README.Debian says. Also has the
+// commands that put it under koi.
 
 const SERVER = 'postgresql redmine-pgsql redmine apache2 libapache2-mod-passenger certbot';
 const INSTALL = 'DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends';
@@ -37,3 +38,20 @@ admin.update_column(:must_change_passwd, false)
 Token.create!(user: admin, action: 'api').update_column(:value, '${API_KEY}')
 Project.create!(name: 'Trial', identifier: '${PROJECT}')
 END`;
+
+/** Prepares host b. Redmine's package creates an empty database there, which koi would not overwrite. */
+export const PREPARE_STANDBY = `b# ${INSTALL_REDMINE}
+b# runuser -u postgres -- dropdb --force redmine_default`;
+
+/** The steps that put Redmine under koi, with prompts as in the manual. */
+export const PROTECT = {
+  data: `$ koi-setup init a b --witness c --user ops --package koi.deb
+$ koi-setup add-service postgresql
+$ koi-setup add-service virtual-ip address=192.0.2.10/32
+$ koi-setup add-service files directory=/var/lib/redmine/default/files directory=/etc/letsencrypt first-host=a`,
+  // Redmine can take ten seconds to start, so its health check needs a longer timeout than usual.
+  units: `$ koi-setup add-service systemd-unit unit=apache2 \\
+    status.master='{url: "http://localhost/login", contains: Redmine}' status.timeout=30s \\
+    unit=certbot.timer`,
+  copy: '$ koi-setup copy-config',
+} as const;

@@ -1,15 +1,17 @@
-// Types the guides to Redmine and to its upgrade on Debian 13, while a user reports issues with attachments. Then it
-// lets the hosts drift apart in the ways that administrators do.
+// Puts Debian 13's Redmine under koi and types the guide to its upgrade, while a user reports issues with attachments.
+// Then it lets the hosts drift apart in the ways that administrators do.
 import { keepText } from '@koi/lib/base/kept-logs.fixture';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
-import { MarkedPage } from '../static/man/marked-page.ts';
+import { MarkedPage, typedLinesIn } from '../static/man/marked-page.ts';
 import { missingForGuests } from './guest-base.ts';
 import { RedmineReporter } from './redmine-reporter.ts';
 import {
   INSTALL_REDMINE,
   MAKE_API_KEY,
   MAKE_VIRTUAL_HOST,
+  PREPARE_STANDBY,
+  PROTECT,
   REDMINE_PACKAGES,
 } from './redmine-site.ts';
 import { addLaterRedmine, LATER_COLUMN } from './redmine-upgrade.ts';
@@ -17,7 +19,6 @@ import { trialPackage } from './trial-package.ts';
 import { DESK, PAIR, Workstation } from './workstation.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
-const guide = new MarkedPage('guides/redmine.md', PAIR);
 const upgrades = new MarkedPage('guides/application-upgrades.md', PAIR);
 const comparison = new MarkedPage('operation/same-application.md', PAIR);
 
@@ -31,15 +32,19 @@ let versions: Awaited<ReturnType<typeof addLaterRedmine>>;
 
 const witness = () => desk.host('c');
 
-/** Types a block of a guide, with the times for busy hosts. Returns its output. */
-async function typeBlock(page: MarkedPage, mark: string): Promise<string> {
+/** Types the commands after the prompts, with the times for busy hosts. Returns their output. */
+async function typeCommands(commands: string): Promise<string> {
   let said = '';
-  for (const { host, line } of page.lines(mark)) {
+  for (const { host, line } of typedLinesIn(commands, PAIR)) {
     const patient = line.replace(/^koi-setup init .*/, '$& --times patient');
     said += `${line}\n${await desk.typeLines([{ host, line: patient }])}`;
   }
   keepText('guide.log', said);
   return said;
+}
+
+function typeBlock(page: MarkedPage, mark: string): Promise<string> {
+  return typeCommands(page.block(mark));
 }
 
 async function untilVerdict(t: ExecutionContext, pattern: string): Promise<void> {
@@ -79,7 +84,7 @@ test.before('boot, and give a its Redmine', async (t) => {
     desk.typeLines(
       [INSTALL_REDMINE, MAKE_VIRTUAL_HOST, MAKE_API_KEY].map((line) => ({ host: 'a', line })),
     ),
-    typeBlock(guide, 'standby'),
+    typeCommands(PREPARE_STANDBY),
     desk.host(DESK).type('apt-get install -y --no-install-recommends curl'),
   ]);
   reporter = new RedmineReporter(desk.host(DESK), 'a');
@@ -99,13 +104,13 @@ test.after.always('remove', async () => {
 
 here('K6: six commands put the running Redmine under koi', async (t) => {
   t.timeout(1_200_000);
-  t.is(['data', 'units', 'copy'].flatMap((mark) => guide.lines(mark)).length, 6);
+  t.is(Object.values(PROTECT).flatMap((commands) => typedLinesIn(commands)).length, 6);
   t.regex(
-    await typeBlock(guide, 'data'),
+    await typeCommands(PROTECT.data),
     /same: .*packages: \[ certbot, redmine \].*\/etc\/redmine/,
   );
-  t.regex(await typeBlock(guide, 'units'), /Not READY: apache2 on b: it lacks \S+redmine\.conf/);
-  t.regex(await typeBlock(guide, 'copy'), /~ \/etc\/redmine\/default\/database\.yml/);
+  t.regex(await typeCommands(PROTECT.units), /Not READY: apache2 on b: it lacks \S+redmine\.conf/);
+  t.regex(await typeCommands(PROTECT.copy), /~ \/etc\/redmine\/default\/database\.yml/);
   reporter.server = ADDRESS;
   await untilVerdict(t, WITHOUT_WARNING);
   await assertNoLoss(t);
@@ -162,7 +167,7 @@ here('K6: one command replaces a dead host with a bare Debian', async (t) => {
   t.timeout(1_200_000);
   await loseB();
   t.regex(
-    await typeBlock(guide, 'replace'),
+    await typeCommands('$ koi-setup add-host b --package koi.deb'),
     /installing the packages created the database redmine_default/,
   );
   await untilVerdict(t, WITHOUT_WARNING);
