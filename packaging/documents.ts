@@ -117,7 +117,8 @@ To test the service, run \`koi-admin try web\`. It starts, promotes, demotes and
 and reports any problems.
 
 If you put a script in the service's directory, it replaces the agent's script of the same name.
-[koi-service(7)](koi-service.md) describes \`koi-service.yaml\` in full. To write your own agent, see guides/agents.md.
+[koi-service(7)](koi-service.md) describes \`koi-service.yaml\` in full.
+To write your own agent, see guides/writing-an-agent.md.
 
 ${agents.map((agent, index) => agentSection(agent, agents.slice(0, index))).join('\n')}`;
 }

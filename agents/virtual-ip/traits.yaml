@@ -1,4 +1,4 @@
-# What koi has to know about this agent. The keys are described in guides/agents.md in the manual.
+# What koi has to know about this agent. guides/writing-an-agent.md in the manual describes the keys.
 # Nothing keeps running on a standby, with any settings.
 idle-standby: {}
 names: { provider: file, environment-file: password }

@@ -18,7 +18,7 @@ import { freePorts } from '../cluster/free-port.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { missingPythonGrpc } from './python-grpc.ts';
 
-const PAGE = new MarkedPage('guides/agents.md');
+const PAGE = new MarkedPage('guides/writing-an-agent.md');
 
 function install(services: string, page: string, port: number): void {
   const commands = PAGE.block('generate')

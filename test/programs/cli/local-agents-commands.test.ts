@@ -10,7 +10,7 @@ import { HostDirectory } from '../setup/host-directory.ts';
 import { koiAdmin } from './koi-admin.ts';
 import { TrialHost, writeExecutable } from './trial-host.ts';
 
-const PAGE = new MarkedPage('guides/agents.md');
+const PAGE = new MarkedPage('guides/writing-an-agent.md');
 
 const AGENT = {
   'agent.yaml': 'summary: my own\nexample: "agent: local/redis"\n',

@@ -16,7 +16,7 @@ import { LeavingHost } from './leaving/leaving-host.ts';
 
 const asRoot = skipIfMissing(test, missingRoot(), missingNamespaces('mount'));
 
-const PAGE = new MarkedPage('guides/agents.md');
+const PAGE = new MarkedPage('guides/writing-an-agent.md');
 const TRAITS = `${PAGE.block('traits')}\n${PAGE.block('further-traits')}`;
 const SERVICE = 'agent: local/flag\n';
 
