@@ -1,5 +1,5 @@
-// Installs Debian 13's Redmine on a guest, with PostgreSQL, Apache and Passenger, as its README.Debian says. Also has the
-// commands that put it under koi.
+// Installs Debian 13's Redmine on a guest, with PostgreSQL, Apache and Passenger, as its README.Debian says.
+// Also has the commands that put it under koi.
 
 const SERVER = 'postgresql redmine-pgsql redmine apache2 libapache2-mod-passenger certbot';
 const INSTALL = 'DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends';
