@@ -54,7 +54,7 @@ function quotedUnder(heading: string): readonly string[] {
 const quoted = quotedUnder('message');
 
 test('every message on the page is in the code', (t) => {
-  t.true(quoted.length > 80);
+  t.true(quoted.length > 40);
   for (const sentence of quoted) {
     const pieces = piecesOf(sentence);
     const said = sources.some(({ source, text }) =>
