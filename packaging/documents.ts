@@ -67,7 +67,6 @@ Metrics about a group of services also have the label \`group\`.
 
 If a description starts with "Whether", the value is 1 for yes and 0 for no.
 When koi does not know a value, it omits the sample.
-For example, it stops reporting passed checks, replication lags and progress 90 s after the service's last status.
 
 | metric | type | labels | meaning |
 |---|---|---|---|
@@ -106,18 +105,8 @@ async function agentsPage(): Promise<string> {
 ${origin('agents/NAME/agent.yaml')}
 An agent manages one kind of service, so that you do not have to write scripts for it.
 This page describes the agents that come with koi.
-To use one, put a single file, \`koi-service.yaml\`, in the service's directory.
-The file must be the same on every host:
-\`\`\`yaml
-# /etc/koi/services/20-web/koi-service.yaml
-agent: systemd-unit
-unit: nginx.service
-\`\`\`
-To test the service, run \`koi-admin try web\`. It starts, promotes, demotes and stops the service as koi would,
-and reports any problems.
-
-If you put a script in the service's directory, it replaces the agent's script of the same name.
-[koi-service(7)](koi-service.md) describes \`koi-service.yaml\` in full.
+To use one, run \`koi-setup add-service\` with its name and settings.
+That writes a \`koi-service.yaml\` like those below, whose other keys [koi-service(7)](koi-service.md) describes.
 To write your own agent, see guides/writing-an-agent.md.
 
 ${agents.map((agent, index) => agentSection(agent, agents.slice(0, index))).join('\n')}`;

@@ -77,6 +77,7 @@ koi_keep() { # up to 1024 bytes
 }
 
 # The next five are for services that replicate their data: koi then chooses a master that has every confirmed commit.
+# examples/replicated-data/README.md describes when to call each.
 #
 # In `status`, while KOI_SEAL is 1: reports that this service has stopped following any master, and has all data up to
 # this position on disk. In `demote`, after the master has shut down in order: reports the last position of its data.
@@ -141,7 +142,9 @@ koi_tell_pending() { # max_connections
 # takes it back.
 #
 # Reports a named check, and how many milliseconds ago it was tried. A host with a failed check does not count as ready.
-# A hyphen in place of that number says that there is no recent result.
+# A hyphen in place of that number says that there is no recent result, and so does a text that starts with
+# "has not been tried". Three names imply what the check prevents: disk-takes-writes prevents serving,
+# serves-same-clients prevents some-clients, and configuration-starts prevents restart.
 koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cause and its remedy; what it prevents
   koi_is_name koi_tell_check disk-takes-writes "${1:-}" || return 1
   case ${2:-} in

@@ -12,8 +12,7 @@ description: |
   0.35 s after a lost lease.
 
   As soon as the program exits, koi kills any processes that it has left behind. So a script whose workers need time
-  to shut down must forward the signal and wait for them. To run as another user, prefer the `user` setting to `su`,
-  whose processes koi can lose track of.
+  to shut down must forward the signal and wait for them. To run as another user, use the `user` setting, not `su`.
 
   koi cannot stop work that the program has handed to another daemon, for example with `systemctl start` or
   `docker run`. To run a container safely, see guides/containers.md in the manual.

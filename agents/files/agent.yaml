@@ -1,8 +1,5 @@
 summary: directories that the standbys copy from the master, such as an application's uploads
 description: |
-  If the master fails, the changes of the last few seconds can be missing. Deletions are copied too, so this is not a
-  backup.
-
   All hosts need rsync 3.5 and the cluster's certificates. Give the service a lower priority than the application, so
   that the last files are copied after the application has stopped. In the manual, reference/files.md describes the
   rules and limits.

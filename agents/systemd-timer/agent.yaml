@@ -20,8 +20,7 @@ description: |
   To pause the timer, turn on maintenance mode, and then stop the timer. Do that even if the timer is not active yet,
   because koi would otherwise start it when its run is due.
 
-  koi refuses a timer that has no repeating schedule, or whose job is meant to keep running. For such a job, use the
-  `systemd-unit` agent with its `triggers` setting.
+  For a job that is meant to keep running, use the `systemd-unit` agent with its `triggers` setting.
 settings:
   unit:
     summary: the name of the timer; the `.timer` suffix is optional

@@ -7,19 +7,17 @@ description: |
   The unit must do all its work in its own processes. That rules out timers, sockets, targets, services of
   Type=oneshot, and programs that run under Docker or after `su -`. To switch users, use `runuser -u` instead. Units
   that are generated from init scripts qualify, but without a pid file koi notices a failure only when all their
-  processes have exited. For containers, see guides/containers.md.
+  processes have exited.
 
   While koi manages a unit, a drop-in under /run/systemd/system keeps systemd from restarting it, and overrides
   `RemainAfterExit=` and `KillMode=process`. Do not set `Restart=` in a drop-in that overrides koi's, because that
   host could then not take over.
 
-  If the unit fails on the master, or somebody stops it by hand, another host takes over. You can change this with
-  `failed.restarts` or `failed.failover`. A successful `systemctl restart` does not count as a failure. Nor does a
-  clean exit, if the unit has `Restart=always` or `Restart=on-success`, or if `triggers` includes a socket. koi then
-  restarts the unit after `RestartSec=`. In maintenance mode, a unit that exits stays down until you start it.
-
-  A standby fails the `unit-can-start` check if the unit is missing or masked, or if its executable, user, group or a
-  required `EnvironmentFile=` does not exist. The check ignores files that might appear only once the host is master.
+  If the unit fails on the master, or somebody stops it by hand, another host takes over. `koi-setup add-service` sets
+  `failed.restarts`, so that koi first tries to restart it. A successful `systemctl restart` does not count as a
+  failure. Nor does a clean exit, if the unit has `Restart=always` or `Restart=on-success`, or if `triggers` includes
+  a socket. koi then restarts the unit after `RestartSec=`. In maintenance mode, a unit that exits stays down until
+  you start it.
 
   If `base-unit` fails on the master, koi only warns. If you want a failover in that case, make `unit` depend on it
   with `BindsTo=`.

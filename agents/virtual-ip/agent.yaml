@@ -15,13 +15,10 @@ description: |
   The hosts agree on the latest master in broadcast frames of EtherType 0x88b5. If your switch drops these frames, two
   hosts may announce the addresses until the old master's lease expires.
 
-  A database of the same group that is configured for localhost also listens on the addresses, from its next restart
-  on. If the group's other services are all databases and none of them listens there, the `has-listener` check fails,
-  unless you set `foreign-listener`. Other programs must listen on all addresses if they start before this service,
-  unless you set net.ipv4.ip_nonlocal_bind.
+  koi makes the group's databases listen on the addresses. Other programs must listen on all addresses if they start
+  before this service, unless you set net.ipv4.ip_nonlocal_bind.
 
-  If you change the list of addresses, the master applies the change without touching the other addresses. Do not list
-  a host's own address.
+  If you change the list of addresses, the master applies the change without touching the other addresses.
 
   On `lo` or a dummy interface, koi sends no probes or announcements. In the manual, guides/bgp.md shows how to route
   such an address, and guides/hosters.md how to move one through a hosting provider's API.
