@@ -100,6 +100,7 @@ const DIRECTORY_ORDER = {
     'adding',
     'joining',
     'leaving',
+    'rebuilding',
     'restoring',
     'commands',
     'applying',

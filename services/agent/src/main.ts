@@ -69,6 +69,21 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
     giveUpRoot();
     await answerCopyRequest((request) => finders[request.service.agent](request));
   },
+  // One step of `rebuild-standby`, likewise.
+  rebuild: async () => {
+    const { answerRebuildRequest } = await import('./io/rebuild-request.ts');
+    const { findMysqlData } = await import('./mysql/rebuild.ts');
+    const finders = {
+      postgresql: (await import('./postgresql/rebuild.ts')).findPostgresData,
+      mariadb: findMysqlData,
+      mysql: findMysqlData,
+      redis: (await import('./redis/rebuild.ts')).findRedisData,
+      pgbouncer: () => Promise.reject(new Error('a pooler has no data')),
+    };
+    const giveUpRoot = prepareUser(user);
+    giveUpRoot();
+    await answerRebuildRequest((request) => finders[request.service.agent](request));
+  },
   // One question or step of `add-service`, likewise.
   inventory: async () => {
     const { InventoryRequest } = await import('@koi/lib/services/inventory-request');

@@ -11,6 +11,7 @@ import { registerApply } from './applying/applying-commands.ts';
 import { registerCopyConfig } from './configuration/configuration-commands.ts';
 import { DRY_RUN, REACH, STEPS, USER } from './hosts/setup-options.ts';
 import { registerHandBack } from './leaving/leaving-commands.ts';
+import { registerRebuildStandby } from './rebuilding/rebuilding-commands.ts';
 import { registerRestoreFiles } from './restoring/restoring-commands.ts';
 
 /** Runs koi-setup with these command-line arguments, and returns its exit code. */
@@ -34,6 +35,7 @@ export function describeSetup(terminal: Terminal): KoiCommand {
   registerCopyConfig(program);
   addHostChanges(program);
   addRoutineCommands(program);
+  registerRebuildStandby(program);
   registerRestoreFiles(program);
   addUpgrade(program);
   registerHandBack(program);

@@ -1,11 +1,13 @@
 // The failures that every database must survive under the writer: no confirmed row is lost, two servers never take
 // writes at once, and all hosts follow again. No story judges a time, or which host is master in the end.
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import type { Confirmation } from './confirmations.ts';
 import type { Database, ForeignData, Servers } from './database.ts';
 import { DatabaseCluster, HOSTS } from './database-cluster.ts';
+import { rebuildStandby } from './rebuild-command.ts';
 import { testsUnderWriter } from './shared-cluster.ts';
 
 /** The rows that an earlier story was allowed to lose. */
@@ -93,6 +95,31 @@ export function testFailovers<Own extends Servers>(database: Database<Own>): Dat
   });
 
   return cluster;
+}
+
+/** `vital`: a pattern for files below a host's directory, without which its server does not start. */
+export function testRebuild(cluster: DatabaseCluster, vital: string): void {
+  const test = skipIfMissing(anyTest.serial, cluster.database.missing);
+  test('rebuild-standby replaces data with which no server starts, also after an interruption', (t) =>
+    survive(t, cluster, 'planned', async (master, standby) => {
+      await t.throwsAsync(rebuildStandby(cluster, master), { message: /is the master/ });
+      cluster.cutPower(standby);
+      for (const file of globSync(join(cluster.servers.files.folder, standby, vital)))
+        writeFileSync(file, 'REDIS0009, or whatever is left');
+      cluster.boot(standby);
+      await cluster.koi.until(`${standby} advises the command`, (view) => {
+        const said = cluster.koi.host(standby).lines('runner').join('\n');
+        const checks = cluster.serviceIn(view, standby)?.checks.map(({ text }) => text);
+        return `${said}${checks}`.includes(`run koi-setup rebuild-standby ${standby}`);
+      });
+      const interrupt = (order: string) => {
+        if (order === 'start-services') throw new Error('interrupted');
+      };
+      await t.throwsAsync(rebuildStandby(cluster, standby, interrupt), { message: 'interrupted' });
+      const said = await rebuildStandby(cluster, standby);
+      t.log(said);
+      t.regex(said, /is stopped, and will be started.*is replicating again/s);
+    }));
 }
 
 /** Not for Redis, whose replicas always take the data of their master. */

@@ -1,10 +1,12 @@
 // Tests that PostgreSQL under koi keeps its data through failures.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { testFailovers, testForeignData } from './failover-stories.ts';
+import { testFailovers, testForeignData, testRebuild } from './failover-stories.ts';
 import { POSTGRESQL } from './postgresql.ts';
 
-testForeignData(testFailovers(POSTGRESQL), {
+const cluster = testFailovers(POSTGRESQL);
+testRebuild(cluster, 'data/global/pg_control');
+testForeignData(cluster, {
   put({ files }, host) {
     const data = join(files.folder, host, 'data');
     rmSync(data, { recursive: true, maxRetries: 20 });

@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { HOSTS, type Host } from '../../programs/agents/replicated-trial.ts';
+import { takeRebuildStep } from '../../programs/setup/rebuilding/host-step.ts';
 import { MysqlTrial } from './mysql-trial.ts';
 import type { ServerKind } from './server-kind.ts';
 import { settledTrial } from './shared-mysql-trial.ts';
@@ -104,7 +105,7 @@ export function testData(kind: ServerKind): void {
     t.is(trial.filesOf(b), files);
     const { code, said } = await runByHand("insert into shop.deed values ('only here')");
     t.not(code, 0);
-    t.regex(said, /without koi.*request a new copy: koi-admin stop/);
+    t.regex(said, /without koi.*run koi-setup rebuild-standby/);
     t.not(trial.run(b, 'start').code, 0);
     rmSync(/rm (\S+);/.exec(said)?.[1] ?? '');
     await trial.untilSettled();
@@ -124,6 +125,12 @@ export function testData(kind: ServerKind): void {
     trial.sql('b', "set sql_log_bin = 0; insert into shop.deed values ('only here')");
     await stop();
     t.regex(trial.run('b', 'start').said, /without koi, and may have changes/);
+    const discard = (isWarned: boolean) =>
+      takeRebuildStep(kind.agent, trial.files.settingsOf('b'), 'discard', isWarned);
+    t.regex(discard(false).said, /may have changes that no other host has/);
+    t.like(discard(true), { code: 0 });
+    await trial.untilSettled();
+    t.is(trial.rows('b'), '');
   });
 
   test('a binary log that is named after the host keeps its name on a renamed host', async (t) => {
@@ -155,14 +162,31 @@ export function testData(kind: ServerKind): void {
     rmSync(join(trial.files.folder, b, 'data/koi.started'));
   });
 
-  test('a standby that cannot start names the commands for a copy', async (t) => {
+  test('a standby that cannot start names the command for a copy', async (t) => {
     const { trial, b } = await settledTrial(t, kind);
     trial.run(b, 'stop');
     const data = join(trial.files.folder, b, 'data');
     writeFileSync(join(data, 'ibdata1'), 'damaged');
-    t.regex(trial.run(b, 'start').said, /request a new copy: koi-admin stop/);
+    t.regex(trial.run(b, 'start').said, /run koi-setup rebuild-standby/);
     for (const name of readdirSync(data)) rmSync(join(data, name), { recursive: true });
     await trial.untilSettled();
+  });
+
+  test('a rebuild saves the local writes of a standby that no status has seen', async (t) => {
+    const { trial, b } = await settledTrial(t, kind);
+    const take = (step: 'inspect' | 'discard') =>
+      takeRebuildStep(kind.agent, trial.files.settingsOf(b), step).said;
+    trial.sql(
+      b,
+      "set global read_only = 0; insert into shop.deed values ('only here'); set global read_only = 1",
+    );
+    trial.run(b, 'stop');
+    take('discard');
+    await trial.untilSettled();
+    t.is(trial.rows(b), '');
+    const { saved }: { saved: string[] } = JSON.parse(take('inspect'));
+    t.true(saved.some((log) => readFileSync(log, 'latin1').includes('only here')));
+    for (const log of saved) rmSync(log);
   });
 
   test('standbys follow again after a seal, and keep received commits when they crash', async (t) => {

@@ -169,11 +169,11 @@ for (const [what, damage] of [
   });
 }
 
-test('a standby with a damaged control file names the commands for a copy', async (t) => {
+test('a standby with a damaged control file names the command for a copy', async (t) => {
   const { trial, b } = await settledTrial(t);
   trial.kill(b);
   truncateSync(trial.fileOf(b, 'data/global/pg_control'));
-  const advice = /force a copy: .* echo broken >(\S+);/;
+  const advice = new RegExp(`run koi-setup rebuild-standby ${b}`);
   await trial.untilSeen('b names them', () => {
     for (const action of ['start', 'status'] as const) trial.run(b, action);
     return advice.test(trial.said(b) + JSON.stringify(trial.health(b)));

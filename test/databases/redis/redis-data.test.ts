@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@koi/lib/base/until.fixture';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
+import { takeRebuildStep } from '../../programs/setup/rebuilding/host-step.ts';
 import { hosts, network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
@@ -287,9 +288,12 @@ test('a replica with a damaged dump names its remedy, and a drill by hand is not
   ask(network, 'a', 'set', 'deed', '1');
   writeFileSync(join(trial.files.folder, 'b', 'dump.rdb'), 'REDIS0009 is all that is left');
   const { said } = trial.run('b', 'start');
-  const [, commands = 'false'] =
-    /make it copy the data from a: (.*); koi-admin recover b/.exec(said) ?? [];
-  t.is(spawnSync('sh', ['-c', commands]).status, 0, said);
+  t.regex(said, /If it cannot load its files, run koi-setup rebuild-standby b/);
+  const take = (step: 'inspect' | 'discard') =>
+    takeRebuildStep('redis', trial.files.settingsOf('b'), step).said;
+  take('discard');
+  const [aside = ''] = JSON.parse(take('inspect')).saved;
+  t.is(readFileSync(join(aside, 'dump.rdb'), 'utf8'), 'REDIS0009 is all that is left');
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');
   await trial.untilSeen('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');

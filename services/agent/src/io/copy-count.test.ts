@@ -15,7 +15,7 @@ test('after two copies that did not help, the next needs an order or a growing p
   t.true(hasUnprovedCopy(run));
   t.notThrows(check);
   countCopy(run, 'complete');
-  t.throws(check, { message: /^two copies from a did not help: a bad block\n.*koi-admin stop b/ });
+  t.throws(check, { message: /^two copies from a did not help: a bad block\n.*rebuild-standby b/ });
   const age = (minutes: number) =>
     utimesSync(run.pathOf('copies'), 0, Date.now() / 1_000 - minutes * 60);
   for (const minutes of [10, 60, 360, 1_440, 1_440]) {

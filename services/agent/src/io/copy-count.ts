@@ -2,6 +2,7 @@
 // hours. So after two that did not help, koi makes ever longer pauses before the next.
 import { statSync } from 'node:fs';
 import type { Duration } from '@koi/lib/base/time';
+import { rebuildCommand } from '../core/rules/copy-advice.ts';
 import type { BootFiles } from './boot-files.ts';
 
 const MINUTE: Duration = 60_000;
@@ -42,7 +43,7 @@ export function checkCopyCount(
   const count = run.lines('copies').length;
   const minutes = PAUSES[count] ?? LAST_PAUSE;
   if (minutes === 0 || ageOf(run.pathOf('copies')) >= minutes * MINUTE) return;
-  const remedy = `start another copy with koi-admin stop ${host}, then koi-admin start ${host}`;
+  const remedy = `start another copy with ${rebuildCommand(host)}`;
   throw new Error(
     `${count === 2 ? 'two' : count} copies from ${master} did not help: ${cause}\n` +
       `koi waits ${minutes} minutes before the next one. If you fix the cause sooner, ${remedy}`,

@@ -31,7 +31,7 @@ import { accountName, locksKoiOut } from './steps/accounts.ts';
 const PROGRAMS = [MARIADB.program, MYSQL.program];
 
 /** The patterns of binary logs, which a copy leaves out. */
-const UNCOPIED = ['*-bin.[0-9]*', 'binlog.[0-9]*'];
+export const UNCOPIED = ['*-bin.[0-9]*', 'binlog.[0-9]*'];
 
 /** The accounts that an installation has made, as USER@HOST. */
 const INSTALLED = /^((root|mysql|mysql\.\w+|mariadb\.sys|debian-sys-maint)@localhost|PUBLIC@|@.*)$/;

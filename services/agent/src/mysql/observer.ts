@@ -6,6 +6,7 @@ import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
 import type { Check } from '../core/facts/check.ts';
 import { peersOf } from '../core/rules/check-table.ts';
+import { copyAdvice } from '../core/rules/copy-advice.ts';
 import { isNamedReplica } from '../core/rules/read-replica.ts';
 import type {
   CommonSnapshot,
@@ -27,7 +28,6 @@ import { MysqlUpkeep } from './chores.ts';
 import { MysqlComparison } from './comparison.ts';
 import { afterFailure, confirmingUsers, NO_READING } from './core/account-reading.ts';
 import { dueWriteChore, type WriteFacts } from './core/chore-rules.ts';
-import { copyAdvice } from './core/copy-advice.ts';
 import { highest, writersIn } from './core/gtid-form.ts';
 import { type Filtering, nextFiltering } from './core/missed-changes.ts';
 import { flagsAfter, observedMark } from './core/observation-rules.ts';

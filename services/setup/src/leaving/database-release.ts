@@ -43,7 +43,8 @@ const POLL_INTERVAL: Duration = 500;
 /** These agents have a check of whether the server would start with its present files. */
 const WATCH_THEIR_FILES: readonly Agent[] = ['postgresql', 'pgbouncer'];
 
-function requireNoUpgrade({ name }: CopiedService): void {
+/** Throws while a major upgrade of this service is unfinished on this host. */
+export function requireNoUpgrade({ name }: CopiedService): void {
   const upgrade = storedUpgrade();
   if (upgrade?.service !== name || ['finished', 'gone-back'].includes(upgrade.stage)) return;
   throw refused(

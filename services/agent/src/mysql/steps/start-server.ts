@@ -5,6 +5,7 @@ import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { copyAdvice, rebuildCommand } from '../../core/rules/copy-advice.ts';
 import { addedAddresses } from '../../core/rules/listening.ts';
 import type { Task } from '../../io/database.ts';
 import { bindableAmong, neededAddresses } from '../../io/needed-addresses.ts';
@@ -13,7 +14,6 @@ import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { untilFindable } from '../../io/server-processes.ts';
 import { isSettingLimits, limitedCommand, variablesOfUnit } from '../../io/server-unit.ts';
-import { copyAdvice, copyCommands } from '../core/copy-advice.ts';
 import { redactLogLine } from '../core/server-errors.ts';
 import {
   defaultOptions,
@@ -158,7 +158,7 @@ function refuseUnloggedWrites(instance: MysqlInstance): void {
   throw new Error(
     `a server has run in ${data} without koi, and may have changes that no other host has. ` +
       `If nothing was changed there, run: rm ${instance.inData(START_TRACE)}; koi-admin recover ` +
-      `${invocation.host}. Otherwise dump what you need, and request a new copy: ${copyCommands(instance)}`,
+      `${invocation.host}. Otherwise dump what you need, and run ${rebuildCommand(invocation.host)}`,
   );
 }
 

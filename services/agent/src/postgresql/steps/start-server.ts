@@ -6,6 +6,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Variables } from '@koi/lib/services/unit-variables';
+import { copyAdvice } from '../../core/rules/copy-advice.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
@@ -16,7 +17,6 @@ import { runProgram } from '../../io/programs.ts';
 import { untilFindable } from '../../io/server-processes.ts';
 import { limitedCommand } from '../../io/server-unit.ts';
 import { pause } from '../../io/waiting.ts';
-import { copyAdvice } from '../core/copy-advice.ts';
 import { fatalMessagesIn } from '../core/harmless-text.ts';
 import {
   addressesIn,
