@@ -6,8 +6,9 @@ import { CopiedService } from './configuration-copy.ts';
  * - measure: reports only the size of the data. This is the primary's part.
  * - inspect: describes a standby's data, and refuses if a copy could not replace them. It changes nothing.
  * - discard: makes the next start of the stopped service replace the data by a copy.
+ * - review: describes the data after the copy, and refuses nothing.
  */
-const Step = v.picklist(['measure', 'inspect', 'discard']);
+const Step = v.picklist(['measure', 'inspect', 'discard', 'review']);
 
 /** Whether the administrator was told of changes that only this host may have. */
 const AcceptsOwnWrites = v.optional(v.boolean(), false);

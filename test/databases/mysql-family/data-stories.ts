@@ -176,10 +176,16 @@ export function testData(kind: ServerKind): void {
     const { trial, b } = await settledTrial(t, kind);
     const take = (step: 'inspect' | 'discard') =>
       takeRebuildStep(kind.agent, trial.files.settingsOf(b), step).said;
-    trial.sql(
+    const unlock = kind.agent === 'mysql' ? 'set global super_read_only = 0;' : '';
+    const [command = '', ...words] = trial.files.clientOf(
       b,
-      "set global read_only = 0; insert into shop.deed values ('only here'); set global read_only = 1",
+      `${unlock} insert into shop.deed values ('only here')`,
     );
+    const password = readFileSync(join(trial.files.folder, 'password'), 'utf8').trimEnd();
+    // On a standby of MariaDB, not even root may write.
+    execFileSync(command, [...words, '--user=koi'], {
+      env: { ...process.env, MYSQL_PWD: password },
+    });
     trial.run(b, 'stop');
     take('discard');
     await trial.untilSettled();

@@ -29,7 +29,7 @@ function standbyFor(t: ExecutionContext) {
   return {
     data,
     mark: () => readFileSync(`${data}.koi`, 'utf8').split('\n')[0],
-    take: (step: 'inspect' | 'discard', acceptsOwnWrites = false, settings = {}) =>
+    take: (step: 'inspect' | 'discard' | 'review', acceptsOwnWrites = false, settings = {}) =>
       takeRebuildStep('postgresql', files.settingsOf('b', settings), step, acceptsOwnWrites),
   };
 }
@@ -75,6 +75,7 @@ test('databases without a mark, and tablespaces with files, are refused', (t) =>
   mkdirSync(join(space, 'PG_17'), { recursive: true });
   symlinkSync(space, join(data, 'pg_tblspc/16400'));
   t.regex(take('inspect').said, /never overwrites a tablespace/);
+  t.like(take('review'), { code: 0 }, 'a finished copy has filled the tablespace');
   rmSync(`${data}.koi`);
   t.regex(take('discard').said, /contains databases, but lacks the mark/);
   t.false(existsSync(`${data}.koi`));

@@ -13,7 +13,8 @@ export interface ReplaceableData {
   readonly directory: string;
   /** The patterns of the files that a copy leaves out. */
   readonly uncopied: readonly string[];
-  /** Describes the data. Throws if a copy could not replace them. */
+  /** Throws if a copy could not replace the data. */
+  requireReplaceable?(): void;
   inspect(): Findings;
   /** Makes the next start copy the data, without the pause after failed copies. It may be repeated. */
   discard(): Promise<Pick<RebuildAnswer, 'markForRoot'> | undefined>;
@@ -33,7 +34,9 @@ async function takeStep(
 ): Promise<Partial<RebuildAnswer>> {
   const { directory, uncopied } = data;
   if (step === 'measure') return { directory, ...(await sizesOf(directory, uncopied)) };
+  if (step === 'review') return { directory, ...data.inspect() };
   await requireMounted(directory);
+  data.requireReplaceable?.();
   const findings = data.inspect();
   if (step === 'inspect') {
     // The next copy removes an unfinished one first.

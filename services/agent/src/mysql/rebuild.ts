@@ -30,9 +30,11 @@ export async function findMysqlData({ service, record }: RebuildRequest): Promis
   return {
     directory: data,
     uncopied: UNCOPIED,
-    inspect() {
+    requireReplaceable() {
       if (role === undefined && !isHalfPlaced(data) && userDatabases({ data }).length > 0)
         throw foreignData(data);
+    },
+    inspect() {
       const saved = namesIn(data).filter((name) => name.startsWith('koi.unreplicated.'));
       return {
         isDiscarded: role === undefined || role.role === 'broken',

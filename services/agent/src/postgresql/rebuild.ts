@@ -35,10 +35,12 @@ export async function findPostgresData({
   return {
     directory: data,
     uncopied: ['pg_wal'],
-    inspect() {
+    requireReplaceable() {
       if (state === 'none' && contentsOfCluster(data).length > 0) throw foreignData(data);
       // A copy that is under way fills the tablespaces itself.
       if (state !== 'broken') requireEmptyTablespaces(data);
+    },
+    inspect() {
       const wasPromoted =
         role === 'standby' && hasData(data) && !existsSync(join(data, 'standby.signal'));
       return {

@@ -75,7 +75,7 @@ export class RebuildInterpreter implements Interpreter<RebuildWork> {
     return `nobody leads, or the leader has no report from ${this.#rebuild.standby.name}`;
   }
 
-  #request(step: 'inspect' | 'discard'): Request {
+  #request(step: 'discard' | 'review'): Request {
     const { standby, planned, found } = this.#rebuild;
     const service = planned.service.name;
     return rebuildRequest(standby, { step, service, acceptsOwnWrites: found.hasOwnWrites });
@@ -117,20 +117,23 @@ export class RebuildInterpreter implements Interpreter<RebuildWork> {
   }
 
   async #awaitCopy(view: StandbyView | undefined, waited: Duration): Promise<Outcome> {
-    const missing = view === undefined ? this.#unknown : whyNotRebuilt(view);
+    const { name } = this.#rebuild.standby;
+    let missing = view === undefined ? this.#unknown : whyNotRebuilt(view);
     if (missing === undefined) {
-      const { saved } = await answerTo(this.#executor, this.#request('inspect'), RebuildAnswer);
-      const { name } = this.#rebuild.standby;
-      const notes = saved.map(
+      const review = await answerTo(this.#executor, this.#request('review'), RebuildAnswer);
+      const notes = review.saved.map(
         (path) => `${path} has data from before a copy: remove it when you no longer need it`,
       );
-      return { kind: 'done', notes: [`${name} is replicating again`, ...notes] };
+      // The leader's view may be from before the mark. Redis has no mark, and its copy may be empty.
+      if (!review.isDiscarded || review.keepsOldData)
+        return { kind: 'done', notes: [`${name} is replicating again`, ...notes] };
+      missing = `the copy has not replaced the data on ${name} yet`;
     }
     if (view?.service.progress !== undefined) this.#busyAt = waited;
     if (waited - this.#busyAt < IDLE_MAX) return waitOutcome(missing);
     throw refused(
       `the rebuild has made no progress for ${IDLE_MAX / 60_000} minutes: ${missing}`,
-      `koi keeps trying: run \`koi-admin why ${this.#rebuild.standby.name}\` to look for the cause`,
+      `koi keeps trying: run \`koi-admin why ${name}\` to look for the cause`,
       'to start another copy, run the same command again',
     );
   }

@@ -38,7 +38,7 @@ async function answerTo(session: CommandRun, text: string): Promise<RebuildAnswe
   }
   const [service] = await installedServices(session, asked.service);
   if (service === undefined) throw refused(`this host has no database named ${asked.service}`);
-  if (asked.step !== 'measure') requireNoUpgrade(service);
+  if (asked.step === 'inspect' || asked.step === 'discard') requireNoUpgrade(service);
   const { cluster, name } = await readConfig(session);
   const record = `/run/koi-${cluster}-${name}-${service.name}`;
   const request: RebuildRequest = { ...asked, service, record };

@@ -15,7 +15,7 @@ export const CLUSTER = `rebuild-${process.pid}`;
 export function takeRebuildStep(
   agent: string,
   settings: Settings,
-  step: 'inspect' | 'discard',
+  step: 'inspect' | 'discard' | 'review',
   acceptsOwnWrites = false,
 ): { readonly code: number | null; readonly said: string } {
   const folder = mkdtempSync(join(tmpdir(), 'koi-rebuild-'));

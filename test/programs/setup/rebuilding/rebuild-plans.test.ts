@@ -47,6 +47,8 @@ class World {
   leaving = 2;
   /** Whether b becomes a standby after its copy. */
   recovers = true;
+  /** Whether the copy replaces the marked data. */
+  replaces = true;
   change: (view: ReturnType<World['view']>) => void = () => {};
   #now = 0;
 
@@ -56,6 +58,7 @@ class World {
     const isCopying = !this.isStopped && this.copying-- > 0;
     const isReady = !this.isStopped && !isCopying && this.recovers;
     if (isReady) this.inSync = ['a', 'b'];
+    if (isCopying && this.replaces) this.found = { ...this.found, isDiscarded: this.copying > 0 };
     const primary = {
       name: 'db',
       state: ServiceState.PROMOTED,
@@ -267,4 +270,8 @@ test('it gives up on a standby that makes no progress', async (t) => {
     await worldWith({ recovers: false }).type(),
     /no progress for 10 minutes.*koi-admin why b/s,
   );
+});
+
+test('it reports no success while the old data are still there', async (t) => {
+  t.regex(await worldWith({ replaces: false }).type(), /has not replaced the data on b yet/);
 });
