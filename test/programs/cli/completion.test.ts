@@ -154,7 +154,10 @@ test('bash: every part of a command line', async (t) => {
     ['koi-admin --elector = 10.0.0.2 : 4', ['42012']],
     ['koi-admin --epoch ', []],
     ['koi-admin pk', ['pki']],
-    ['koi-setup re', ['remove-host', 'renew-certificates', 'reboot', 'report', 'restore-files']],
+    [
+      'koi-setup re',
+      ['remove-host', 'renew-certificates', 'reboot', 'report', 'rebuild-standby', 'restore-files'],
+    ],
     ['koi-setup write', []],
     ['koi-setup pki ', ['init', 'issue', 'bundle', 'show', 'renew']],
     ['koi-setup --config x pki r', ['renew']],
