@@ -23,8 +23,8 @@ export const STATUS_DEFAULT: Duration = 10_000;
 /** The most memory of a host with koi, in MB. */
 export const MEMORY_MAX = 110;
 
-/** The same with PostgreSQL's agent, and the most CPU time in seconds a minute, with that of the server. */
-export const POSTGRESQL_HOST_MAX = { memory: 135, cpu: 2 } as const;
+/** The same with PostgreSQL's agent. */
+export const POSTGRESQL_MEMORY_MAX = 135;
 
 export interface Subject {
   readonly name: string;
@@ -59,14 +59,15 @@ export async function openKoi(options: ClusterOptions): Promise<() => Promise<vo
   return () => cluster.close();
 }
 
-export function idleSubjectOf(manager: PostgresManager): Subject {
+/** `isOnLeader`: whether the primary runs on the leader's host, which then pays for both roles. */
+export function idleSubjectOf(manager: PostgresManager, isOnLeader: boolean): Subject {
   return {
     name: manager.name,
     async open(network) {
       console.log(`  ${manager.name}: ${manager.describe()}`);
       const servers = await manager.open(network);
       await servers.untilReady();
-      await servers.promoteLeader?.();
+      await servers.placePrimary?.(isOnLeader);
       return () => servers.close();
     },
   };

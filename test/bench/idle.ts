@@ -4,17 +4,18 @@ import type { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { type Figure, median, type Result } from './figure.ts';
 import {
   EACH_SECOND,
+  type IdleCost,
   idleSubjectOf,
   MEMORY_MAX,
   measureIdle,
   openKoi,
-  POSTGRESQL_HOST_MAX,
+  POSTGRESQL_MEMORY_MAX,
   type Subject,
   writeService,
 } from './idle-hosts.ts';
 import { missingPacemaker, openPacemaker } from './pacemaker.ts';
 import { koiPostgres, koiPostgresPatient, koiPostgresVirtual } from './postgresql/koi-postgres.ts';
-import { koiRelease } from './postgresql/koi-release.ts';
+import { koiReleaseVirtual } from './postgresql/koi-release.ts';
 import type { PostgresManager } from './postgresql/managed-postgres.ts';
 import { patroni } from './postgresql/patroni.ts';
 
@@ -28,65 +29,90 @@ function withPacemaker(name: string, isScripted: boolean): Candidate {
   return { name, missing: missingPacemaker, open };
 }
 
-function withPostgres(name: string, manager: PostgresManager): Candidate {
-  return { ...idleSubjectOf(manager), name, missing: manager.missing };
+function withPostgres(name: string, manager: PostgresManager, isOnLeader = true): Candidate {
+  return { ...idleSubjectOf(manager, isOnLeader), name, missing: manager.missing };
 }
 
-// The first one waits until no other test cluster runs on this machine.
-const SUBJECTS: readonly Candidate[] = [
-  withPostgres('koi, PostgreSQL', koiPostgres),
-  withPostgres(`${koiRelease.name}, PostgreSQL`, koiRelease),
-  withPostgres('koi with virtual times, PostgreSQL', koiPostgresVirtual),
-  withPostgres('koi with patient times, PostgreSQL', koiPostgresPatient),
-  { name: 'koi', open: (network) => openKoi({ network }) },
-  {
-    name: 'koi, one scripted service',
-    open: (network) => openKoi({ network, addServices: (_, to) => writeService(to, EACH_SECOND) }),
-  },
-  withPostgres('Patroni with etcd, PostgreSQL', patroni),
-  withPacemaker('Pacemaker', false),
-  withPacemaker('Pacemaker, one scripted resource', true),
-];
+/** The most CPU time with `virtual`, in percent of the last release's. */
+const VIRTUAL_SHARE_MAX = 80;
 
-export const idleFigure: Figure = {
-  name: 'idle',
-  rounds: 1,
-  async measure(rounds, note) {
-    for (const { name, missing } of SUBJECTS) {
-      if (missing !== undefined) console.log(`  idle: ${name} is not measured: ${missing}`);
-    }
-    const subjects = SUBJECTS.filter(({ missing }) => missing === undefined);
-    const found = await measureIdle(subjects, rounds);
-    const table = new Map(
-      subjects.map(({ name }, at) => {
-        const cpu = median(found.map((round) => round[at]?.cpu ?? 0));
-        const memory = median(found.map((round) => round[at]?.memory ?? 0));
-        note(`${name}: ${cpu.toFixed(2)} s CPU a minute, ${memory.toFixed(0)} MB`);
-        return [name, { cpu, memory }];
-      }),
-    );
-    return resultsOf(table);
-  },
-};
+type Costs = ReadonlyMap<Candidate, Pick<IdleCost, 'cpu' | 'memory'>>;
 
-function resultsOf(
-  table: ReadonlyMap<string, { readonly cpu: number; readonly memory: number }>,
-): readonly Result[] {
-  return [...table].flatMap(([name, { cpu, memory }]) => {
-    const isOurs = name.startsWith('koi');
-    const memoryMax = name.endsWith('PostgreSQL') ? POSTGRESQL_HOST_MAX.memory : MEMORY_MAX;
-    // `last-release` and `postgresql-release-idle` have the bounds on CPU time.
-    const bound = Number.POSITIVE_INFINITY;
+const VIRTUAL = withPostgres('koi with virtual times, PostgreSQL', koiPostgresVirtual);
+const RELEASED = withPostgres(`${koiReleaseVirtual.name}, PostgreSQL`, koiReleaseVirtual);
+
+function againstRelease(costs: Costs): readonly Result[] {
+  const [present, released] = [costs.get(VIRTUAL), costs.get(RELEASED)];
+  if (present === undefined || released === undefined) return [];
+  const what = `${VIRTUAL.name}: CPU time against the last release`;
+  const value = (100 * present.cpu) / released.cpu;
+  return [{ what, value, unit: '%', bound: VIRTUAL_SHARE_MAX, remark: '' }];
+}
+
+function resultsOf(costs: Costs): readonly Result[] {
+  return [...costs].flatMap(([{ name }, { cpu, memory }]) => {
+    const none = Number.POSITIVE_INFINITY;
+    const memoryMax = name.endsWith('PostgreSQL') ? POSTGRESQL_MEMORY_MAX : MEMORY_MAX;
     const what = `${name}: the dearest idle host`;
     return [
-      { what: `${what}, CPU a minute`, value: cpu, unit: 's', bound, remark: '' },
+      { what: `${what}, CPU a minute`, value: cpu, unit: 's', bound: none, remark: '' },
       {
         what: `${what}, memory without PostgreSQL`,
         value: memory,
         unit: 'MB',
-        bound: isOurs ? memoryMax : Number.POSITIVE_INFINITY,
+        bound: name.startsWith('koi') ? memoryMax : none,
         remark: '',
       },
     ];
   });
 }
+
+/** The first candidate waits until no other test cluster runs on this machine. */
+function idleFigure(name: string, candidates: readonly Candidate[]): Figure {
+  return {
+    name: `idle-${name}`,
+    rounds: 3,
+    async measure(rounds, note) {
+      for (const { name, missing } of candidates) {
+        if (missing !== undefined) console.log(`  idle: ${name} is not measured: ${missing}`);
+      }
+      const subjects = candidates.filter(({ missing }) => missing === undefined);
+      const found = await measureIdle(subjects, rounds);
+      const costs: Costs = new Map(
+        subjects.map((subject, at) => {
+          const times = found.map((round) => round[at]?.cpu ?? 0);
+          const memory = median(found.map((round) => round[at]?.memory ?? 0));
+          const each = times.map((time) => time.toFixed(2)).join(', ');
+          note(`${subject.name}: ${each} s CPU a minute, ${memory.toFixed(0)} MB`);
+          return [subject, { cpu: median(times), memory }];
+        }),
+      );
+      return [...resultsOf(costs), ...againstRelease(costs)];
+    },
+  };
+}
+
+export const idleFigures: readonly Figure[] = [
+  idleFigure('postgresql', [
+    VIRTUAL,
+    withPostgres(
+      'koi with virtual times and another leader, PostgreSQL',
+      koiPostgresVirtual,
+      false,
+    ),
+    withPostgres('koi with patient times, PostgreSQL', koiPostgresPatient),
+    withPostgres('koi, PostgreSQL', koiPostgres),
+    RELEASED,
+    withPostgres('Patroni with etcd, PostgreSQL', patroni),
+  ]),
+  idleFigure('scripts', [
+    { name: 'koi', open: (network) => openKoi({ network }) },
+    {
+      name: 'koi, one scripted service',
+      open: (network) =>
+        openKoi({ network, addServices: (_, to) => writeService(to, EACH_SECOND) }),
+    },
+    withPacemaker('Pacemaker', false),
+    withPacemaker('Pacemaker, one scripted resource', true),
+  ]),
+];

@@ -20,7 +20,7 @@ import { getClusterFigure } from './get-cluster-time.ts';
 import { groupCostFigure, groupFailoverFigure } from './groups.ts';
 import { handoverSystemdFigure } from './handover-systemd.ts';
 import { hostFigures } from './hosts.ts';
-import { idleFigure } from './idle.ts';
+import { idleFigures } from './idle.ts';
 import { lastReleaseFigure } from './last-release.ts';
 import { leaderKilledFigure } from './leader-killed.ts';
 import { leaseEndFigure } from './lease-end.ts';
@@ -80,7 +80,7 @@ const figures: readonly Figure[] = [
   getClusterFigure,
   attacksFigure,
   costsFigure,
-  idleFigure,
+  ...idleFigures,
   lastReleaseFigure,
   groupFailoverFigure,
   groupCostFigure,

@@ -3,7 +3,6 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Fault } from '../database-faults.ts';
 import { type Figure, median, type Result, worst } from '../figure.ts';
-import { idleSubjectOf, measureIdle, POSTGRESQL_HOST_MAX } from '../idle-hosts.ts';
 import { koiPostgres } from './koi-postgres.ts';
 import { koiRelease } from './koi-release.ts';
 import type { PostgresManager } from './managed-postgres.ts';
@@ -119,35 +118,7 @@ async function lostIn(fault: Fault, trial: Trial): Promise<Result> {
   return { what, value: lost, unit: '', bound: 0, remark: 'over all rounds' };
 }
 
-const idleFigure: Figure = {
-  name: 'postgresql-release-idle',
-  rounds: 3,
-  minutes: true,
-  measure: (rounds) =>
-    withBoth(async (managers) => {
-      const found = await measureIdle(
-        managers.map((one) => idleSubjectOf(one)),
-        rounds,
-      );
-      const result = (key: 'cpu' | 'memory', what: string, unit: string): Result => {
-        const medianOf = (at: number) => median(found.map((round) => round[at]?.[key] ?? 0));
-        return {
-          what: `the dearest idle host with PostgreSQL, ${what}`,
-          value: medianOf(0),
-          unit,
-          bound: POSTGRESQL_HOST_MAX[key],
-          remark: `${medianOf(0).toFixed(2)}; the release ${medianOf(1).toFixed(2)} ${unit}`,
-        };
-      };
-      return [
-        result('cpu', 'CPU a minute', 's'),
-        result('memory', 'memory without the server', 'MB'),
-      ];
-    }),
-};
-
 export const againstReleaseFigures: readonly Figure[] = [
   ...PLAYS.map(playFigure),
   ...Object.entries(SHORT_TROUBLES).map(troubleFigure),
-  idleFigure,
 ];

@@ -89,7 +89,7 @@ class Side {
   /** Ends a long pause, and warms the servers up. The dearest case is a primary on the leader's host. */
   async begin(): Promise<void> {
     await this.#resume();
-    await this.#servers.promoteLeader?.();
+    await this.#servers.placePrimary?.(true);
     await this.#resume();
     await measureSpeed(this.#network, this.#primary, CLIENTS, 5 * SECONDS);
   }

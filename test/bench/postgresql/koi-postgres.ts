@@ -81,10 +81,12 @@ export async function openKoi(network: TestNetwork, options: ClusterOptions): Pr
     sql: servers.ask,
     untilReady: () =>
       until(followedPrimary, { limit: PATIENCE, every: 200, explain: () => koi.tell() }),
-    async promoteLeader() {
+    async placePrimary(isOnLeader) {
       const { leader, master } = await koi.until('somebody leads', () => true);
-      if (leader !== master) await cluster.promote(leader);
-      await koi.until(`${leader} is master`, (view) => view.master === leader);
+      if ((leader === master) === isOnLeader) return;
+      const wanted = SERVER_HOSTS.find((host) => (host === leader) === isOnLeader) ?? leader;
+      await cluster.promote(wanted);
+      await koi.until(`${wanted} is master`, (view) => view.master === wanted);
     },
     stopManager: (host) => koi.host(host).signal('runner', 'SIGSTOP'),
     stopInOrder: async (host) => void (await koi.host(host).stop('runner')),

@@ -15,8 +15,8 @@ export const SETTINGS_QUERY = `select string_agg(name || '=' || current_setting(
 
 /** Three servers under one manager, of which one accepts writes. */
 export interface ManagedPostgres extends FaultyServers {
-  /** Makes the leader's host the primary. Otherwise chance would decide whether one host pays for both roles. */
-  promoteLeader?(): Promise<void>;
+  /** Moves the primary to the leader's host, or away from it. Otherwise chance would decide who pays for what. */
+  placePrimary?(isOnLeader: boolean): Promise<void>;
   /** Waits until there is a primary and both standbys are up to date. Returns the primary's host. */
   untilReady(): Promise<string>;
   /** Runs a statement as superuser on a host's server. */
