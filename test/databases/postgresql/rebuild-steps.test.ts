@@ -1,5 +1,5 @@
 // Tests a host's steps of `rebuild-standby` on PostgreSQL's files. ../common has the whole command on real servers.
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import {
   chownSync,
   existsSync,
@@ -27,6 +27,7 @@ function standbyFor(t: ExecutionContext) {
   files.write(join(data, 'standby.signal'), '');
   files.write(`${data}.koi`, 'good\nstandby\n');
   return {
+    files,
     data,
     mark: () => readFileSync(`${data}.koi`, 'utf8').split('\n')[0],
     take: (step: 'inspect' | 'discard' | 'review', acceptsOwnWrites = false, settings = {}) =>
@@ -79,4 +80,41 @@ test('databases without a mark, and tablespaces with files, are refused', (t) =>
   rmSync(`${data}.koi`);
   t.regex(take('discard').said, /contains databases, but lacks the mark/);
   t.false(existsSync(`${data}.koi`));
+});
+
+test('data in which a server runs by hand are not marked', (t) => {
+  const { data, mark, take } = standbyFor(t);
+  // koi knows a server by the file with its process id, and by its working directory.
+  const server = spawn(
+    'setpriv',
+    ['--reuid=postgres', '--regid=postgres', '--clear-groups', 'sleep', '60'],
+    { cwd: data, stdio: 'ignore' },
+  );
+  t.teardown(() => void server.kill());
+  writeFileSync(join(data, 'postmaster.pid'), `${server.pid}\n`);
+  t.regex(take('discard').said, /a server that koi did not start is running/);
+  t.is(mark(), 'good');
+});
+
+test('data whose disk is not mounted are not marked', (t) => {
+  const { data, mark, files } = standbyFor(t);
+  const table = join(files.folder, 'fstab');
+  writeFileSync(table, `/dev/koi-absent ${data} ext4 defaults 0 0\n`);
+  const withTable = [
+    'unshare',
+    '--mount',
+    'sh',
+    '-c',
+    'mount --bind "$0" /etc/fstab && exec "$@"',
+    table,
+  ];
+  const { said } = takeRebuildStep(
+    'postgresql',
+    files.settingsOf('b'),
+    'discard',
+    false,
+    withTable,
+  );
+  t.regex(said, /is not mounted/);
+  t.is(mark(), 'good');
 });

@@ -11,12 +11,13 @@ const SETUP = join(import.meta.dirname, '../../../../services/setup/dist/koi-set
 /** The name of that host's cluster, which is part of the paths in /run. */
 export const CLUSTER = `rebuild-${process.pid}`;
 
-/** Returns the step's exit code, and all that it has printed. */
+/** Returns the step's exit code, and all that it has printed. `wrapper` is a command that runs the step. */
 export function takeRebuildStep(
   agent: string,
   settings: Settings,
   step: 'inspect' | 'discard' | 'review',
   acceptsOwnWrites = false,
+  wrapper: readonly string[] = [],
 ): { readonly code: number | null; readonly said: string } {
   const folder = mkdtempSync(join(tmpdir(), 'koi-rebuild-'));
   try {
@@ -28,7 +29,8 @@ export function takeRebuildStep(
     writeFileSync(config, JSON.stringify({ ...content, runner: { servicesDirectory } }));
     const request = JSON.stringify({ step, service: agent, acceptsOwnWrites });
     const words = [SETUP, '--config', config, 'rebuild-standby-step', request];
-    const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+    const [program = '', ...rest] = [...wrapper, process.execPath, ...words];
+    const { status, stdout, stderr } = spawnSync(program, rest, { encoding: 'utf8' });
     return { code: status, said: stdout + stderr };
   } finally {
     rmSync(folder, { recursive: true });
