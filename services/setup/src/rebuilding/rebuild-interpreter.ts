@@ -124,6 +124,12 @@ export class RebuildInterpreter implements Interpreter<RebuildWork> {
       const notes = review.saved.map(
         (path) => `${path} has data from before a copy: remove it when you no longer need it`,
       );
+      // Redis may restart with old data or none, and the standby could not step in.
+      if (review.keepsOldData && view?.group.epoch !== this.#rebuild.planned.group.epoch)
+        notes.unshift(
+          'the primary has restarted or changed during the rebuild, and may have lost data: ' +
+            'check it before you remove the old files',
+        );
       // The leader's view may be from before the mark. Redis has no mark, and its copy may be empty.
       if (!review.isDiscarded || review.keepsOldData)
         return { kind: 'done', notes: [`${name} is replicating again`, ...notes] };

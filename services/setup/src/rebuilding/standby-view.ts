@@ -13,6 +13,13 @@ import { type Failure, refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 
+/** The checks of a primary that do not fail merely because its commits wait. */
+const OWN_FAULTS: readonly string[] = ['answers', 'disk-takes-writes'];
+
+/** Discarded data are not promoted. An accepted loss fails with SQL, and promotes an empty server with Redis. */
+const WAY_BACK =
+  'before you accept a loss, read "If the primary is lost during a rebuild" in the troubleshooting guide';
+
 /** One database on one host, with the group of services that it belongs to. */
 export interface StandbyView {
   readonly cluster: Cluster;
@@ -61,8 +68,10 @@ function whyNoPrimary(view: StandbyView): string | undefined {
   if (master.state !== RunnerState.MASTER || primary?.state !== ServiceState.PROMOTED)
     return `${service.name} is not running as the primary on ${master.name}`;
   // A primary that waits for its only standby fails its clients, and this rebuild is the remedy.
-  if (holdsUpCommits(view)) return undefined;
-  const outage = primary.checks.find(
+  const checks = primary.checks.filter(
+    ({ name }) => !holdsUpCommits(view) || OWN_FAULTS.includes(name),
+  );
+  const outage = checks.find(
     ({ result, prevents, untried }) =>
       result === CheckResult.FAILED && prevents === Prevents.SERVING && !untried,
   );
@@ -102,6 +111,7 @@ export function obstacleIn(view: StandbyView): Failure | undefined {
     ...(runner.stopped
       ? [`${name} is stopped: to let it take over, run ${adminCommand(view, 'start', name)}`]
       : []),
+    `if you have already begun to rebuild ${name}: ${WAY_BACK}`,
   );
 }
 
@@ -125,6 +135,7 @@ export function whyNotRebuilt({
   service,
 }: StandbyView): string | undefined {
   const subject = `${service.name} on ${runner.name}`;
+  if (group.master === '') return `there is no master: ${WAY_BACK}`;
   if (runner.stopped) return `${runner.name} is stopped`;
   if (service.progress !== undefined) {
     const { text, doneBytes, totalBytes } = service.progress;

@@ -154,6 +154,12 @@ const OUTAGE = create(CheckSchema, {
 
 const withOutage: World['change'] = ({ runners }) => runners[0]?.services[0]?.checks.push(OUTAGE);
 
+/** Returns a change that gives the primary a fault for which no standby is to blame. */
+function withFault(name: string): World['change'] {
+  return ({ runners }) =>
+    runners[0]?.services[0]?.checks.push(OUTAGE, { ...OUTAGE, name, text: name });
+}
+
 function withState(index: number, state: RunnerState): World['change'] {
   return ({ runners }) => Object.assign(runners[index] ?? {}, { state });
 }
@@ -169,9 +175,12 @@ const REFUSALS: readonly (readonly [string, Partial<World>, RegExp])[] = [
   ['b', { outdated: ['b'] }, /b has an earlier release of koi/],
   ['b', { master: '' }, /no master, so b may have the only copy/],
   ['b', { master: '', isStopped: true }, /to let it take over, run `koi-admin start b`/],
+  ['b', { master: '' }, /begun to rebuild b.*lost during a rebuild.*troubleshooting/s],
   ['b', { change: withState(0, RunnerState.DISCONNECTED) }, /not running as the primary on a/],
   ['b', { change: withState(1, RunnerState.DISCONNECTED) }, /koi-runner on b is not responding/],
   ['b', { change: withOutage }, /db on a is not serving: its commits are waiting/],
+  ['b', { commits: CommitPolicy.STRICT, change: withFault('answers') }, /not serving: answers/],
+  ['b', { commits: CommitPolicy.STRICT, change: withFault('disk-takes-writes') }, /serving: disk/],
   ['b', { change: (view) => Object.assign(view, { maintenance: true }) }, /maintenance is on/],
   ['b', { change: (view) => Object.assign(view, { target: 'b' }) }, /switchover is in progress/],
   ['b', { change: (view) => Object.assign(view, { restart: RESTART }) }, /rolling restart is in/],
@@ -270,6 +279,21 @@ test('it gives up on a standby that makes no progress', async (t) => {
     await worldWith({ recovers: false }).type(),
     /no progress for 10 minutes.*koi-admin why b/s,
   );
+});
+
+test('it names the way back if the primary is lost during the copy', async (t) => {
+  const world = new World();
+  world.before = (effect) =>
+    Object.assign(world, effect.startsWith('start') && { master: '', recovers: false });
+  t.regex(await world.type(), /there is no master.*lost during a rebuild.*troubleshooting/s);
+});
+
+test('it warns if the primary has restarted during the copy, and the old files may have more', async (t) => {
+  const found = { ...FOUND, keepsOldData: true, saved: ['/data/old'] };
+  t.notRegex(await worldWith({ found }).type(), /may have lost data/);
+  const world = worldWith({ found });
+  world.before = (effect) => Object.assign(world, effect.startsWith('start') && { epoch: 2n });
+  t.regex(await world.type(), /may have lost data.*\/data\/old has data/s);
 });
 
 test('it reports no success while the old data are still there', async (t) => {
