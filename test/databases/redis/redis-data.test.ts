@@ -158,6 +158,30 @@ test('a server that has lost its data is not promoted unless an administrator ac
   t.is(trial.run('a', 'promote', lost).code, 0);
 });
 
+test('an accepted loss promotes no empty server whose files a rebuild has set aside', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.begin();
+  ask(network, 'a', 'set', 'deed', '1');
+  t.is(trial.run('b', 'start').code, 0);
+  trial.run('b', 'status');
+  await trial.untilSeen('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
+  t.is(trial.run('b', 'stop').code, 0);
+  takeRebuildStep('redis', trial.files.settingsOf('b'), 'discard');
+  trial.cut('a');
+  trial.seek();
+  t.is(trial.run('b', 'start').code, 0);
+  const promote = () =>
+    trial.run('b', 'promote', { KOI_EPOCH: '2', KOI_DATA_NEEDED: '0', KOI_DATA_HOST: 'b' });
+  const { code, said } = promote();
+  t.is(code, 94, said);
+  const [, aside = ''] = /from before a rebuild are in (\S+)\. /.exec(said) ?? [];
+  t.is(trial.run('b', 'stop').code, 0);
+  t.is(spawnSync('sh', ['-c', 'cp -a "$1"/* "$1"/..', 'sh', aside]).status, 0);
+  t.is(trial.run('b', 'start').code, 0);
+  t.is(promote().code, 0);
+  t.is(ask(network, 'b', 'get', 'deed'), '1');
+});
+
 test('after a planned demotion the next master needs every write', async (t) => {
   const trial = new RedisTrial(t);
   await trial.beginBoth();

@@ -6,6 +6,9 @@ import { type Configuration, decoded, hasOwnLog } from './configuration.ts';
 import { type DataFile, type DiskData, type DiskPoint, FILE_NAMES } from './core/disk-data.ts';
 import { publicErrors, publicLogLine } from './core/public-texts.ts';
 
+/** The start of the name of a directory with the files from before a rebuild. Its time follows. */
+export const ASIDE = 'koi.before-rebuild.';
+
 /** A data file without keys has fewer bytes than this. */
 const EMPTY_MAX = 4_096;
 
@@ -140,6 +143,12 @@ export function diskDataOf(configuration: Configuration, usual: string | undefin
     aof: { ...dataFileOf(single, [single, ...parts]), position: aofPositionOf(configuration) },
     unusedFile: unusedFileIn(directory) ?? (usual === undefined ? undefined : unusedFileIn(usual)),
   };
+}
+
+/** Returns the directories in which rebuilds have set this server's files aside. */
+export function setAsideIn({ directory, get }: Names): string[] {
+  const logs = join(directory, get('appenddirname') ?? FILE_NAMES.appenddirname);
+  return [directory, logs].flatMap(pathsIn).filter((path) => basename(path).startsWith(ASIDE));
 }
 
 function endOf(file: string): string {

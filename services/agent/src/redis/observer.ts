@@ -13,7 +13,7 @@ import { type DiskPoint, pointIn } from './core/disk-data.ts';
 import type { RedisServer, RedisSnapshot } from './core/snapshot.ts';
 import { timeoutDuringStall } from './core/stalled-server.ts';
 import { promotionIn } from './core/value.ts';
-import { fileSettingsIn, pointOf } from './data-files.ts';
+import { fileSettingsIn, pointOf, setAsideIn } from './data-files.ts';
 import type { RedisInstance } from './instance.ts';
 import { RedisProbes } from './probes.ts';
 import { unansweredBy } from './session.ts';
@@ -73,6 +73,8 @@ export class RedisObserver {
       this.#listening.refresh({ process, port: settings.port, configured }, invocation);
     }
     const { pending, checks } = this.#listening.report;
+    const isEmpty = server.kind === 'answering' && !server.hasKeys;
+    const promotesEmpty = isEmpty && invocation.action === 'promote';
     const isReplaced = server.kind === 'answering' && runsReplacedProgram(process);
     return {
       settings,
@@ -95,6 +97,7 @@ export class RedisObserver {
       mayHaveOwnWrites: run.has('writable'),
       wantsAof: configuration !== undefined && wantsAof(configuration),
       nextFiles: configuration === undefined ? new Map() : fileSettingsIn(configuration),
+      ...(promotesEmpty && { setAside: setAsideIn(configurationIn(settings.configuration)) }),
       password: login.password === settings.password ? given : 'new',
       probes: this.#probes.results,
     };

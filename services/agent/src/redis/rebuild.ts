@@ -11,11 +11,8 @@ import type { ReplaceableData } from '../io/rebuild-request.ts';
 import { processesNamed } from '../io/server-processes.ts';
 import { type Configuration, configurationIn } from './configuration.ts';
 import { FILE_NAMES } from './core/disk-data.ts';
-import { diskDataOf } from './data-files.ts';
+import { ASIDE, diskDataOf, setAsideIn } from './data-files.ts';
 import { serverSettingsIn } from './instance.ts';
-
-/** The start of the name of a directory with old files. The time of the rebuild follows. */
-const ASIDE = 'koi.before-rebuild.';
 
 /** Matches what follows `appendfilename` in the name of a part of the log. */
 const PART = /^\.(\d+\.(base\.(rdb|aof)|incr\.aof)|manifest)$/;
@@ -73,13 +70,10 @@ export async function findRedisData({ service }: RebuildRequest): Promise<Replac
     uncopied: [`${ASIDE}*`],
     inspect() {
       const { dump, aof } = diskDataOf(configuration, undefined);
-      const saved = [directory, pathOf(configuration, 'appenddirname')].flatMap((place) =>
-        namesIn(place).flatMap((name) => (name.startsWith(ASIDE) ? join(place, name) : [])),
-      );
       return {
         isDiscarded: !dump.hasData && !aof.hasData,
         keepsOldData: true,
-        saved,
+        saved: setAsideIn(configuration),
       };
     },
     async discard() {

@@ -16,7 +16,7 @@ import { whyNotReady } from '../hosts/host-readiness.ts';
 /** The checks of a primary that do not fail merely because its commits wait. */
 const OWN_FAULTS: readonly string[] = ['answers', 'disk-takes-writes'];
 
-/** Discarded data are not promoted. An accepted loss fails with SQL, and promotes an empty server with Redis. */
+/** Discarded data are not promoted, even after an accepted loss. */
 const WAY_BACK =
   'before you accept a loss, read "If the primary is lost during a rebuild" in the troubleshooting guide';
 

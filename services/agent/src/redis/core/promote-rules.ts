@@ -73,6 +73,21 @@ function lacksWrites(situation: RedisSituation<Answering>): boolean {
   return offset === undefined || server.offset < BigInt(offset);
 }
 
+/** The other hosts would copy an empty master, and whoever accepts a loss does not expect that of a former standby. */
+function whyFilesAreBetter({
+  clusterValue,
+  loaded,
+  setAside = [],
+}: RedisSituation): string | false {
+  return (
+    clusterValue !== undefined &&
+    loaded !== undefined &&
+    setAside.length > 0 &&
+    `it has no data, but its files from before a rebuild are in ${setAside.join(', ')}. ` +
+      'Put them back as the troubleshooting guide describes, or move them elsewhere to continue without data'
+  );
+}
+
 /** Makes a rule that declines the promotion if `why` returns a reason. */
 function objection(
   name: string,
@@ -120,11 +135,12 @@ const OBJECTIONS: readonly RedisRule<Answering>[] = [
   ),
   objection(
     'lost-data',
-    'A host without data declines if the last master had some.',
+    'A host without data declines if the last master had some. If a rebuild has set its files aside, it does so ' +
+      'even after an accepted loss.',
     (situation) =>
-      needsData(situation) &&
-      hasLostData(situation) &&
-      'it has no data, and the last master had some',
+      needsData(situation)
+        ? hasLostData(situation) && 'it has no data, and the last master had some'
+        : whyFilesAreBetter(situation),
   ),
   objection(
     'leader-without-sets',

@@ -160,6 +160,8 @@ export interface RedisSnapshot {
   readonly wantsAof: boolean;
   /** The values of `dir` and of the files' names that the next start would use; empty if they were not read. */
   readonly nextFiles: ReadonlyMap<string, string>;
+  /** In the promotion of a server without keys: the directories with its files from before a rebuild. */
+  readonly setAside?: readonly string[] | undefined;
   /**
    * The state of the password. `given`: the server has the file's. `new`: it was not given that one yet. `both`: it
    * still accepts an earlier one, too.
