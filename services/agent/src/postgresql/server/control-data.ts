@@ -83,9 +83,11 @@ export async function readControl({
   const bytes = textOf(join(data, 'global/pg_control'), 'latin1');
   if (bytes === undefined) return undefined;
   if (last?.bytes === bytes) return last.control;
-  const { out } = await runProgram(join(bin, 'pg_controldata'), ['-D', data]);
-  // pg_controldata only warns of a wrong checksum, and then prints nonsense.
-  const control = out.startsWith('WARNING') ? undefined : parseControlData(out);
+  const { out, errors } = await runProgram(join(bin, 'pg_controldata'), ['-D', data]);
+  // pg_controldata only warns of a wrong checksum, and then prints nonsense. Newer versions warn on the error output.
+  const control = /CRC checksum does not match/.test(out + errors)
+    ? undefined
+    : parseControlData(out);
   last = control && { bytes, control };
   return control;
 }
