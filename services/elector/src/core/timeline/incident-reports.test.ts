@@ -7,7 +7,7 @@ import test from 'ava';
 import { dataReports } from '../choice/data-reports.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { type Decision, foundingCharter } from '../facts/charter.ts';
-import { type FailoverView, REPORTS_MAX } from '../facts/failover.ts';
+import { type DataReason, type FailoverView, REPORTS_MAX } from '../facts/failover.ts';
 import type { EventRule } from '../facts/rule-names.ts';
 import { failoversOf } from './failovers.ts';
 import { reportsAfter } from './incident-reports.ts';
@@ -20,6 +20,8 @@ class History {
   decisions: readonly Decision[] = [];
   reports: readonly FailoverView[] = [];
   master = 'a';
+  /** What the next election means for the data. */
+  reason: DataReason = 'in-sync';
   #epoch = 0;
   #at = 0;
 
@@ -32,7 +34,7 @@ class History {
       { kind, term: 1, epoch: this.#epoch, at: this.#at },
     );
     const events = withEvents(this, [event]);
-    const data = [{ service: 'db', reason: 'in-sync', check: '' }] as const;
+    const data = [{ service: 'db', reason: this.reason, check: '' }];
     const news = { events, count: 1, group: undefined, data, leftOutOn: () => ['web'] };
     this.decisions = events;
     this.reports = reportsAfter(this.reports, news) ?? this.reports;
@@ -62,6 +64,22 @@ test('a report stays whole when the timeline has forgotten its end', (t) => {
   for (let count = 0; count < 500; count += 1) history.add('elector-heard', `host-${count}`);
   t.false(history.decisions.some(({ rule }) => rule === 'promoted'));
   t.deepEqual(failoversOf(history), before);
+});
+
+test('an accepted loss is reported with the promotion that completes, and with no later one', (t) => {
+  const history = new History();
+  history.failOver();
+  history.reason = 'accept-loss';
+  history.add('only-one', 'b');
+  history.reason = 'in-sync';
+  history.add('released', 'b');
+  history.add('only-one', 'b');
+  history.add('promoted', 'b');
+  history.failOver();
+  t.deepEqual(
+    history.reports.map(({ data }) => data?.[0]?.reason),
+    ['in-sync', 'accept-loss', 'accept-loss', 'in-sync'],
+  );
 });
 
 test('the newest reports are kept', (t) => {

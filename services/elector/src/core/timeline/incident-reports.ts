@@ -35,6 +35,13 @@ function continued(stored: FailoverView, seen: FailoverView, news: News): Failov
   };
 }
 
+/** A loss that was accepted for a promotion also belongs to the next one, if that promotion has not completed. */
+function withAcceptedLosses(data: readonly DataReport[], before: FailoverView | undefined) {
+  const open = before?.promotedAt === undefined ? (before?.data ?? []) : [];
+  const accepted = open.filter(({ reason }) => reason === 'accept-loss');
+  return data.map((one) => accepted.find(({ service }) => service === one.service) ?? one);
+}
+
 /** A long wait for a master can have many events. */
 export const EVENTS_IN_REPORT_MAX = 32;
 
@@ -50,12 +57,13 @@ export function reportsAfter(
   for (const seen of failovers(ofGroup(events, group), undefined, events)) {
     const own = fresh.filter(({ number }) => seen.events.includes(number));
     if (seen.to === undefined || own.length === 0) continue;
+    const isElected = own.some(isChoice) && data !== undefined && data.length > 0;
     const begun = {
       ...seen,
       promotedAt: undefined,
       gap: undefined,
       ...(group !== undefined && { group }),
-      ...(own.some(isChoice) && data !== undefined && data.length > 0 && { data }),
+      ...(isElected && { data: withAcceptedLosses(data, reports.get(seen.fromEpoch)) }),
     };
     reports.set(seen.epoch, continued(reports.get(seen.epoch) ?? begun, seen, news));
   }
