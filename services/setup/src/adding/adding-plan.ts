@@ -30,7 +30,7 @@ import { secretsInText, textWithoutChecks } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { requireDescribed } from './described-service.ts';
 import type { Obstacles } from './obstacles.ts';
-import { withSameKey } from './same-draft.ts';
+import { requireSameKey, withSameKey } from './same-draft.ts';
 import { pathOf, serviceTextOf } from './service-draft.ts';
 import {
   installSteps,
@@ -450,6 +450,8 @@ export function planService(
     service: { path: pathOf(draft), text: serviceTextOf(draft, settings) },
   };
   obstacles.try(() => requireDescribed(seen, recipe));
+  const { described } = draft;
+  if (described) obstacles.try(() => requireSameKey(draft.name, described.settings, settings));
   obstacles.try(() => requireStart(work));
   if (newcomers.length > 0) obstacles.try(() => requireFence(seen));
   if (recipe.restartsGroup)

@@ -8,6 +8,8 @@ import {
   listIn,
   type Written,
 } from '@koi/lib/services/host-inventory';
+import { SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { refused } from '@koi/lib/terminal/command-failure';
 
 /** The value of `same=` that declines the proposal. */
 export const NO_PROPOSAL = 'none';
@@ -47,6 +49,21 @@ export function withSameKey(
     paths: [...typed.paths, ...paths],
   });
   return { ...rest, same: Object.fromEntries(lists.filter(([, list]) => list.length > 0)) };
+}
+
+/**
+ * Throws if a described service has no key `same`, although its first host proposes paths in `settings`. Its file
+ * reaches the hosts as it is, so READY would say nothing about its configuration.
+ */
+export function requireSameKey(name: string, described: Written, settings: Written): void {
+  const { packages, paths } = sameIn(settings);
+  if ('same' in described || paths.length === 0) return;
+  throw refused(
+    `the ${SERVICE_FILE} of ${name} does not say which files must be the same on all hosts, ` +
+      'so koi could be READY although a standby has another configuration',
+    `add the line \`same: { packages: [${packages.join(', ')}], paths: [${paths.join(', ')}] }\``,
+    'or add `same: { paths: [] }` if there is nothing to compare',
+  );
 }
 
 /** Whether an existing service's key `same` includes everything that was typed, as it does if a command is repeated. */

@@ -1,5 +1,6 @@
 // The key `same` that `add-service` gives a new service.
 import test from 'ava';
+import { parseWrittenSettings } from '../../../../services/setup/src/adding/own-inventory.ts';
 import type { HostSketch } from './adding-world.ts';
 import { tryAdding } from './memory-adding.ts';
 
@@ -25,6 +26,22 @@ test('K6: a service gets the proposal of its first host, and what was typed', as
       paths: ['/opt/shop', '/etc/default/apache', '/etc/apache2'],
     },
   );
+});
+
+test('K6: a file of `apply` without the key is refused, with both lines that would do', async (t) => {
+  const apply = async (line: string) => {
+    const text = `agent: systemd-unit\nunit: apache2.service\n${line}\n`;
+    const described = { text, settings: parseWrittenSettings(text), mayCreate: false };
+    const host = { unit: { isActive: true, isEnabled: true }, same: PROPOSAL };
+    const sketch = { hosts: { a: host, b: host } };
+    return (await tryAdding(sketch, 'systemd-unit', { name: 'web', described })).failure;
+  };
+  const lines = (await apply('')).match(/(?<=`)same: .*?(?=`)/g) ?? [];
+  t.deepEqual(lines, [
+    'same: { packages: [apache2], paths: [/etc/apache2, /etc/default/apache] }',
+    'same: { paths: [] }',
+  ]);
+  for (const line of lines) t.is(await apply(line), '');
 });
 
 test('K6: there is no key with same=none', async (t) => {
