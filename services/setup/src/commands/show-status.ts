@@ -67,12 +67,16 @@ export async function showStatus(
   const hosts = notes.filter((one) => typeof one !== 'string');
   const unfinished = unfinishedCommands(hosts, cluster);
   printView(session, view.said, unfinished);
+  // A host that is off may have the CA too.
+  const hasAskedAll = [...view.member.config.electors, ...(cluster?.runners ?? [])].every(
+    ({ name }) => hosts.some((host) => host.name === name),
+  );
   const warnings = [
     ...notes.flatMap((why) =>
       typeof why === 'string' ? `cannot check for unfinished commands: ${why}` : [],
     ),
     ...unfinished.map(({ text }) => text),
-    ...(hosts.length === notes.length ? authorityWarnings(hosts) : []),
+    ...(hasAskedAll ? authorityWarnings(hosts) : []),
   ];
   for (const text of warnings) session.terminal.err(`warning: ${escapeControlCharacters(text)}\n`);
   return view.verdict;

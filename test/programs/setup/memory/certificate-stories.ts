@@ -8,7 +8,7 @@ import { PKI } from '../../../../services/setup/src/hosts/host-facts.ts';
 import { requireMembers } from './host-invariants.ts';
 import { quietSession } from './interruptions.ts';
 import { executorOn } from './memory-executor.ts';
-import { clusterOf, command, findingsOf, USUAL } from './story-runner.ts';
+import { clusterOf, command, findingsOf, lose, USUAL } from './story-runner.ts';
 
 const WITH_WITNESS = { voters: 'abc', runners: 'ab', always: USUAL };
 
@@ -40,6 +40,8 @@ test('status warns as long as only one host has the CA', async (t) => {
   t.regex(await warnings(), /only a has the CA.*renew-certificates/);
   await command(renew, [], {})(world, quietSession());
   t.is(await warnings(), '');
+  lose(world, 'a');
+  t.notRegex(await warnings(), /has the CA/, 'a host that is off may have it');
 });
 
 test("notify: each host gets the webhook, and no host's koi.yaml has its address", async (t) => {
