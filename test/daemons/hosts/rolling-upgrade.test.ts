@@ -31,7 +31,9 @@ here('a cluster of the last release is upgraded, and only status scripts run', a
   /** Both versions of koi-admin ask each elector, which relays the call unless it leads. */
   async function askAll(): Promise<void> {
     const { leader, warnings } = await cluster.untilSettled(before.master);
-    t.deepEqual(warnings, before.warnings, 'old and new hosts do not count as different');
+    // Only the new version warns of a missing receiver.
+    const others = warnings.filter((text) => !text.startsWith('nobody is notified'));
+    t.deepEqual(others, before.warnings, 'old and new hosts do not count as different');
     for (const name of HOSTS) await cluster.untilFollows(name, leader);
     for (const admin of [released.admin, builtPrograms.admin]) {
       for (const name of HOSTS) {
