@@ -31,7 +31,7 @@ import { mysqlFamilyFigures } from './mysql-family.ts';
 import { overloadFigures } from './overload.ts';
 import { pooledFigure } from './pooled-switchovers.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
-import { healthyCostFigures } from './postgresql/healthy-cost.ts';
+import { healthyCostFigure } from './postgresql/healthy-cost.ts';
 import {
   koiPostgres,
   koiPostgresFast,
@@ -97,7 +97,7 @@ const figures: readonly Figure[] = [
     pgAutoFailoverFast,
   ].flatMap(postgresFigures),
   ...againstReleaseFigures,
-  ...healthyCostFigures,
+  healthyCostFigure,
   pooledFigure,
   ...clientFigures,
   wokenClientsFigure,

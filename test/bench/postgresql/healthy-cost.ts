@@ -10,7 +10,7 @@ import { type Figure, meanWithError, type Result } from '../figure.ts';
 import { isPostgres, managerCpuOf, WARM_UP } from '../idle-hosts.ts';
 import { koiPostgres, koiPostgresVirtual } from './koi-postgres.ts';
 import { koiReleaseVirtual } from './koi-release.ts';
-import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
+import { type ManagedPostgres, SERVER_HOSTS } from './managed-postgres.ts';
 import { patroni } from './patroni.ts';
 import { fillDatabase, measureSpeed, tailOf } from './pgbench-load.ts';
 
@@ -103,6 +103,8 @@ class Side {
     for (let pair = 0; pair < PAIRS; pair += 2) {
       await this.#runManaged(round.managed);
       this.stopManager();
+      // The servers get the same rest before both kinds of runs.
+      await sleep(CATCHING_UP);
       await this.#run(round.bare);
       await this.#run(round.bare);
       await this.#resume();
@@ -198,33 +200,28 @@ async function takeTurns(sides: readonly Side[], most: number, note: (text: stri
   }
 }
 
-function costFigure(name: string, managers: readonly PostgresManager[]): Figure {
-  return {
-    name: `healthy-${name}`,
-    rounds: ROUNDS_MAX,
-    places: managers.length,
-    async measure(rounds, note) {
-      const sides: Side[] = [];
-      await using cleanups = new AsyncDisposableStack();
-      cleanups.defer(() => pinSelf(`0-${cpus().length - 1}`));
-      for (const { name, missing, describe, open } of managers) {
-        console.log(missing === undefined ? describe() : `${name} is not measured: ${missing}`);
-        if (missing !== undefined) continue;
-        const network = await TestNetwork.open([...SERVER_HOSTS, 'client']);
-        cleanups.defer(() => network.close());
-        const servers = cleanups.adopt(await open(network), (opened) => opened.close());
-        const side = new Side(name, network, servers);
-        cleanups.defer(() => side.wakeManager());
-        await side.fill();
-        sides.push(side);
-      }
-      await takeTurns(sides, rounds, note);
-      return sides.flatMap(resultsOf);
-    },
-  };
-}
+const MANAGERS = [koiPostgresVirtual, patroni, koiReleaseVirtual, koiPostgres];
 
-export const healthyCostFigures: readonly Figure[] = [
-  costFigure('virtual', [koiPostgresVirtual, koiReleaseVirtual, patroni]),
-  costFigure('default', [koiPostgres]),
-];
+export const healthyCostFigure: Figure = {
+  name: 'healthy',
+  rounds: ROUNDS_MAX,
+  places: MANAGERS.length,
+  async measure(rounds, note) {
+    const sides: Side[] = [];
+    await using cleanups = new AsyncDisposableStack();
+    cleanups.defer(() => pinSelf(`0-${cpus().length - 1}`));
+    for (const { name, missing, describe, open } of MANAGERS) {
+      console.log(missing === undefined ? describe() : `${name} is not measured: ${missing}`);
+      if (missing !== undefined) continue;
+      const network = await TestNetwork.open([...SERVER_HOSTS, 'client']);
+      cleanups.defer(() => network.close());
+      const servers = cleanups.adopt(await open(network), (opened) => opened.close());
+      const side = new Side(name, network, servers);
+      cleanups.defer(() => side.wakeManager());
+      await side.fill();
+      sides.push(side);
+    }
+    await takeTurns(sides, rounds, note);
+    return sides.flatMap(resultsOf);
+  },
+};
