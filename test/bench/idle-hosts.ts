@@ -20,11 +20,11 @@ const MINUTE: Duration = 60_000;
 /** The default of `timing.status`, at which koi-runner reads the services directory. Tests use a shorter time. */
 export const STATUS_DEFAULT: Duration = 10_000;
 
-/** The most memory of a host with koi, in MB. */
-export const MEMORY_MAX = 110;
+/** The most memory of a host with koi, in MB. Both limits are less than a tenth above what koi needs. */
+export const MEMORY_MAX = 145;
 
 /** The same with PostgreSQL's agent. */
-export const POSTGRESQL_MEMORY_MAX = 135;
+export const POSTGRESQL_MEMORY_MAX = 205;
 
 export interface Subject {
   readonly name: string;

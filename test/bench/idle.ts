@@ -34,7 +34,7 @@ function withPostgres(name: string, manager: PostgresManager, isOnLeader = true)
 }
 
 /** The most CPU time with `virtual`, in percent of the last release's. */
-const VIRTUAL_SHARE_MAX = 80;
+const VIRTUAL_SHARE_MAX = 75;
 
 type Costs = ReadonlyMap<Candidate, Pick<IdleCost, 'cpu' | 'memory'>>;
 

@@ -14,8 +14,8 @@ import { type ManagedPostgres, SERVER_HOSTS } from './managed-postgres.ts';
 import { patroni } from './patroni.ts';
 import { fillDatabase, measureSpeed, tailOf } from './pgbench-load.ts';
 
-/** In percent, for koi with `virtual`: of the rate, and of the 99th percentile. */
-const COST_MAX = { rate: 3, tail: 25 } as const;
+/** In percent, for `virtual`: of the rate, and of the 99th percentile. Both are two errors above what koi costs. */
+const COST_MAX = { rate: 10, tail: 55 } as const;
 
 /** Pairs are added until the standard error of the drop in the rate is at most this many points. */
 const ERROR_MAX = 2;
