@@ -19,7 +19,7 @@ export interface Decisions<Snapshot, Step extends AnyStep, Findings, Memory> {
   readonly tables: Tables<never, Step>;
   /** The memory of a new agent process. */
   readonly noMemory: Memory;
-  /** Whether an idle server may be watched less often, since whatever endangers its commits wakes the agent. */
+  /** Whether an idle server may be watched less often, since its crash and a change of its settings wake the agent. */
   readonly mayDoze?: true;
   /** Chooses the call's next move from the latest snapshot. */
   decide(
