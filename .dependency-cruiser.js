@@ -133,6 +133,7 @@ const PURE_FILES = [
   'base/deep-equal',
   'base/group-name',
   'base/heartbeat-moments',
+  'base/pace',
   'base/quote-path',
   'base/service-action',
   'base/standstill',
