@@ -253,6 +253,7 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
     { nil: undefined },
   ),
   fewer: fc.boolean(),
+  calm: fc.constantFrom(true, undefined),
   proxies: fc.option(
     fc.record(
       {
