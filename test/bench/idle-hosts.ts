@@ -20,7 +20,7 @@ const MINUTE: Duration = 60_000;
 /** The default of `timing.status`, at which koi-runner reads the services directory. Tests use a shorter time. */
 export const STATUS_DEFAULT: Duration = 10_000;
 
-/** The most memory of a host with koi, in MB. Both limits are less than a tenth above what koi needs. */
+/** The most memory of a host with koi, in MB. It is close to what koi needs, so that a regression shows. */
 export const MEMORY_MAX = 145;
 
 /** The same with PostgreSQL's agent. */
