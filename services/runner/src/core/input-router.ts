@@ -95,7 +95,7 @@ export class InputRouter {
       notePromotion(promotion.service, promotion.took);
     },
     compared: ({ service, checks }) => this.#parts.supervision.onCompared(service, checks),
-    surveyed: ({ begunAt, digest }) => this.#parts.checks.onSurveyed(begunAt, digest),
+    surveyed: (survey) => this.#parts.checks.onSurveyed(survey),
     'past-failures': ({ failures }, now) => this.#parts.checks.recall(failures, now),
   };
 

@@ -123,6 +123,15 @@ export interface OtherDatabases {
   readonly noticeTime: Duration;
 }
 
+/** K6: a survey has ended. */
+export interface Surveyed {
+  readonly begunAt: Instant;
+  /** Changes with the lists in the services' `same`. */
+  readonly scope: string;
+  /** Changes with those lists, and with any package or path in them. */
+  readonly digest: string;
+}
+
 export type Input =
   /** A deadline has passed. */
   | { readonly kind: 'time' }
@@ -148,8 +157,7 @@ export type Input =
   | ScriptEvent
   | ({ readonly kind: 'check-ended'; readonly run: number } & CheckResult)
   | { readonly kind: 'compared'; readonly service: string; readonly checks: ComparisonChecks }
-  /** K6: a survey has ended. `digest` changes with any package or path that the services name in `same`. */
-  | { readonly kind: 'surveyed'; readonly begunAt: Instant; readonly digest: string }
+  | ({ readonly kind: 'surveyed' } & Surveyed)
   /** K2: the failures from before the host's boot. */
   | { readonly kind: 'past-failures'; readonly failures: readonly PastFailure[] }
   /**

@@ -330,7 +330,7 @@ test('K2: it does not remember the first moment of a start, or a failure that ha
 test('K2: only a change of its packages or paths after the failure counts as a repair', (t) => {
   const trial = promoted(COMPARED_APP);
   const survey = (digest: string, begunAt = trial.now) =>
-    trial.feed({ kind: 'surveyed', begunAt, digest });
+    trial.feed({ kind: 'surveyed', scope: 'app', begunAt, digest });
   const before = trial.now;
   survey('good');
   answer(trial, '404', 4);
@@ -343,12 +343,42 @@ test('K2: only a change of its packages or paths after the failure counts as a r
   t.is(failureAsStandby(trial), '');
 });
 
+test('K2: comparing other packages or paths is no repair, but a later change in them is', (t) => {
+  const trial = promoted(COMPARED_APP);
+  const survey = (scope: string, digest: string) =>
+    trial.feed({ kind: 'surveyed', begunAt: trial.now, scope, digest });
+  answer(trial, '404', 4);
+  failureAsStandby(trial);
+  survey('app', 'broken');
+  survey('app and library', 'broken, with the library');
+  t.not(failureAsStandby(trial), '');
+  survey('app and library', 'repaired');
+  t.is(failureAsStandby(trial), '');
+});
+
+test("K2, F4: a change in the service's own files leaves its failure as master", (t) => {
+  const checked = promoted();
+  answer(checked, '404', 4);
+  failureAsStandby(checked);
+  checked.folder(DATABASE, { ...APP, fingerprint: '2' });
+  t.regex(failureAsStandby(checked), /404/);
+  const app = { ...definition('app', 20), onFailure: { failover: false } };
+  const optional = promoted(app);
+  optional.feed({ kind: 'status-wanted', service: 'app' });
+  optional.end('app', 1);
+  optional.finish();
+  failureAsStandby(optional);
+  optional.folder(DATABASE, { ...app, fingerprint: '2' });
+  optional.finish();
+  t.like(appOf(optional), { checks: [{ name: 'keeps-running', result: 'failed' }] });
+});
+
 test('K2: the failure outlasts a boot only if koi would notice a repair', (t) => {
   const failuresOf = (app: ServiceDefinition) => {
     const trial = promoted(app);
     answer(trial, '404', 4);
     failureAsStandby(trial);
-    trial.feed({ kind: 'surveyed', begunAt: trial.now, digest: 'broken' });
+    trial.feed({ kind: 'surveyed', scope: 'app', begunAt: trial.now, digest: 'broken' });
     return trial.runner.lastingFailures;
   };
   t.deepEqual(failuresOf(APP), []);
@@ -356,7 +386,7 @@ test('K2: the failure outlasts a boot only if koi would notice a repair', (t) =>
   const booted = Trial.standby(DATABASE, COMPARED_APP);
   booted.feed({ kind: 'past-failures', failures: failuresOf(COMPARED_APP) });
   t.regex(failureAsStandby(booted), /404/);
-  booted.feed({ kind: 'surveyed', begunAt: booted.now, digest: 'repaired' });
+  booted.feed({ kind: 'surveyed', scope: 'app', begunAt: booted.now, digest: 'repaired' });
   t.is(failureAsStandby(booted), '');
 });
 
@@ -364,7 +394,7 @@ test('F4: the failure of a former master outlasts a boot like that of its check'
   const plain = { ...definition('app', 20), onFailure: { failover: false } };
   const compared = { ...plain, same: COMPARED_APP.same };
   const survey = (trial: Trial, digest: string) =>
-    trial.feed({ kind: 'surveyed', begunAt: trial.now, digest });
+    trial.feed({ kind: 'surveyed', scope: 'app', begunAt: trial.now, digest });
   const failuresOf = (app: ServiceDefinition) => {
     const trial = promoted(app);
     trial.feed({ kind: 'status-wanted', service: 'app' });

@@ -8,7 +8,7 @@ import type { Member } from '@koi/lib/protocol/bulletin';
 import type { PromotionTime } from '@koi/lib/protocol/report';
 import { CHECKS_MAX } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
-import type { CheckResult, OtherDatabases, PastFailure } from '../facts/input.ts';
+import type { CheckResult, OtherDatabases, PastFailure, Surveyed } from '../facts/input.ts';
 import { checkTimesOf, isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
@@ -264,13 +264,15 @@ export class ApplicationChecks {
   }
 
   /** K2, F4: treats a change in this host's packages or paths as the repair of a remembered failure. */
-  onSurveyed(begunAt: Instant, digest: string): void {
+  onSurveyed({ begunAt, scope, digest }: Surveyed): void {
+    const installation = `${scope}.${digest}`;
     const hasChanged = (failure: Pick<Service['restarts'], 'failedAt' | 'installation'>) => {
       // The change that has caused the failure may show only in the first survey after it.
       if (failure.installation === undefined && begunAt < (failure.failedAt ?? LONG_AGO))
         return false;
-      failure.installation ??= digest;
-      return failure.installation !== digest;
+      // Comparing more or fewer files repairs nothing.
+      if (!failure.installation?.startsWith(`${scope}.`)) failure.installation = installation;
+      return failure.installation !== installation;
     };
     for (const service of this.#supervision.services) {
       const { check, restarts, name } = service;

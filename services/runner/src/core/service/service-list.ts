@@ -128,8 +128,8 @@ export class ServiceList {
   }
 
   /**
-   * Gives a known service its current definition, and logs the differences. If its files have changed, it is treated as
-   * repaired and tried again.
+   * Gives a known service its current definition, and logs the differences. If its files have changed, it is tried
+   * again.
    */
   #change(service: Service, definition: ServiceDefinition, now: Instant): void {
     const before = service.definition;
@@ -149,7 +149,7 @@ export class ServiceList {
       // People make the directory first, and then write its files.
       if (isEmpty(before) && service.failure === '') service.probation = new Probation();
       service.probation?.startAnew(now);
-      service.assumeRepaired();
+      service.tryAfresh();
       service.status.due = true;
     }
     if (before.priority !== definition.priority) {

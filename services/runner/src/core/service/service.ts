@@ -269,13 +269,20 @@ export class Service {
    * cleared.
    */
   assumeRepaired(): void {
+    this.check.forgetFailure();
+    if (this.wanted !== 'promoted') this.restarts.hasFailedAsMaster = false;
+    this.tryAfresh();
+  }
+
+  /** K2, F4: tries the service again, and drops the failures that it would soon repeat. Those as master stay. */
+  tryAfresh(): void {
+    const { restarts } = this;
     this.retry();
     if (this.removed && !this.promoted) this.leftover = undefined;
-    this.check.forgetFailure();
     this.check.dueAt = LONG_AGO;
-    if (this.wanted === 'promoted') return;
-    this.restarts.hasFailedAsMaster = false;
-    if (this.restarts.stage === 'none') this.restarts.endFailure();
+    if (this.wanted === 'promoted' || (restarts.hasFailedAsMaster && this.isOptional)) return;
+    restarts.hasFailedAsMaster = false;
+    if (restarts.stage === 'none') restarts.endFailure();
   }
 
   /** Tries the service again at once, and resets its count of quick restarts. */

@@ -173,8 +173,9 @@ export class InstallationWatch {
       if (result !== undefined) this.#apply(service, result, orders[index]?.master, begunAt);
     }
     const digests = services.map(({ survey }) => survey?.digest);
+    const scope = digestOf(services.map(({ name, subject }) => [name, subject]));
     if (!digests.includes(undefined))
-      this.#options.feed({ kind: 'surveyed', begunAt, digest: hash('sha256', digests.join()) });
+      this.#options.feed({ kind: 'surveyed', begunAt, scope, digest: digestOf(digests) });
     this.advance();
   }
 
@@ -233,6 +234,10 @@ export class InstallationWatch {
     );
     this.advance();
   }
+}
+
+function digestOf(value: unknown): string {
+  return hash('sha256', JSON.stringify(value));
 }
 
 /** Returns the master from which this host differed when it took over, unless its own files have changed since. */
