@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { CopiedService } from './configuration-copy.ts';
 
 /**
- * - measure: reports only the size of the data. This is the primary's part.
+ * - measure: reports only the size of the data, and whether they are volatile. This is the primary's part.
  * - inspect: describes a standby's data, and refuses if a copy could not replace them. It changes nothing.
  * - discard: makes the next start of the stopped service replace the data by a copy.
  * - review: describes the data after the copy, and refuses nothing.
@@ -45,6 +45,8 @@ export const RebuildAnswer = v.object({
   isDelayed: v.optional(v.boolean(), false),
   /** Whether the old data are set aside, instead of being removed after the copy. */
   keepsOldData: v.optional(v.boolean(), false),
+  /** Whether a crash of the server would lose writes that it has long confirmed. */
+  isVolatile: v.optional(v.boolean(), false),
   /** The paths in which koi has saved old data or local changes. */
   saved: v.optional(v.array(v.string()), []),
   /** A mark that the database's user cannot write, so that root has to. */

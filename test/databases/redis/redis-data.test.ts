@@ -158,6 +158,24 @@ test('a server that has lost its data is not promoted unless an administrator ac
   t.is(trial.run('a', 'promote', lost).code, 0);
 });
 
+test("a rebuild counts the master's data as volatile until koi has turned its log on", async (t) => {
+  const trial = new RedisTrial(t);
+  const isVolatile = (): boolean =>
+    JSON.parse(takeRebuildStep('redis', trial.files.settingsOf('a'), 'measure').said).isVolatile;
+  trial.files.configure('a', 'appendonly no');
+  trial.begin();
+  ask(network, 'a', 'set', 'deed', '1');
+  ask(network, 'a', 'save');
+  t.true(isVolatile());
+  trial.files.configure('a', 'appendonly yes');
+  t.true(isVolatile(), 'only the setting has changed');
+  trial.run('a', 'status');
+  await untilLogged();
+  t.false(isVolatile());
+  trial.files.configure('a', 'appendonly no');
+  t.true(isVolatile());
+});
+
 test('an accepted loss promotes no empty server whose files a rebuild has set aside', async (t) => {
   const trial = new RedisTrial(t);
   trial.begin();

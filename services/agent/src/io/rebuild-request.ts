@@ -13,6 +13,7 @@ export interface ReplaceableData {
   readonly directory: string;
   /** The patterns of the files that a copy leaves out. */
   readonly uncopied: readonly string[];
+  readonly isVolatile?: boolean;
   /** Throws if a copy could not replace the data. */
   requireReplaceable?(): void;
   inspect(): Findings;
@@ -32,8 +33,8 @@ async function takeStep(
   data: ReplaceableData,
   { step, acceptsOwnWrites }: RebuildRequest,
 ): Promise<Partial<RebuildAnswer>> {
-  const { directory, uncopied } = data;
-  if (step === 'measure') return { directory, ...(await sizesOf(directory, uncopied)) };
+  const { directory, uncopied, isVolatile = false } = data;
+  if (step === 'measure') return { directory, isVolatile, ...(await sizesOf(directory, uncopied)) };
   if (step === 'review') return { directory, ...data.inspect() };
   await requireMounted(directory);
   data.requireReplaceable?.();

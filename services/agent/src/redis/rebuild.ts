@@ -9,7 +9,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { isSameFile, mayAccess, namesIn } from '../io/owned-files.ts';
 import type { ReplaceableData } from '../io/rebuild-request.ts';
 import { processesNamed } from '../io/server-processes.ts';
-import { type Configuration, configurationIn } from './configuration.ts';
+import { type Configuration, configurationIn, wantsAof } from './configuration.ts';
 import { FILE_NAMES } from './core/disk-data.ts';
 import { ASIDE, diskDataOf, setAsideIn } from './data-files.ts';
 import { serverSettingsIn } from './instance.ts';
@@ -65,11 +65,13 @@ function placeFor(file: string, directory: string, aside: string): string {
 export async function findRedisData({ service }: RebuildRequest): Promise<ReplaceableData> {
   const configuration = configurationIn(serverSettingsIn(service.settings, '').configuration);
   const { directory } = configuration;
+  const { dump, aof } = diskDataOf(configuration, undefined);
   return {
     directory,
+    // The log has no position until its first rewrite has succeeded.
+    isVolatile: !wantsAof(configuration) || aof.position === undefined,
     uncopied: [`${ASIDE}*`],
     inspect() {
-      const { dump, aof } = diskDataOf(configuration, undefined);
       return {
         isDiscarded: !dump.hasData && !aof.hasData,
         keepsOldData: true,

@@ -21,7 +21,14 @@ import type { Executor } from '../hosts/host-work.ts';
 import { remark, type StepOf, takeSteps } from '../hosts/setup-steps.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { RebuildInterpreter, type RebuildWork, rebuildRequest } from './rebuild-interpreter.ts';
-import { holdsUpCommits, obstacleIn, type StandbyView, viewOf } from './standby-view.ts';
+import {
+  holdsUpCommits,
+  isDown,
+  isLastStandby,
+  obstacleIn,
+  type StandbyView,
+  viewOf,
+} from './standby-view.ts';
 
 /** A copy of a large database over a slow link takes days. */
 const COPY_MAX: Duration = 30 * 86_400_000;
@@ -60,21 +67,51 @@ async function chooseService(executor: Executor, host: Member, named?: string): 
   return named ?? first;
 }
 
-/** Throws if the primary's data would not fit on the standby. Returns a warning if their size is unknown. */
-async function checkRoom(
+/** Describes the primary's data. Undefined if koi cannot log in to the master, or that has an earlier release. */
+async function measurePrimary(
   executor: Executor,
   { members }: Survey,
-  { group, runner, service }: StandbyView,
-  { directory, freeBytes }: RebuildAnswer,
-): Promise<readonly string[]> {
+  { group, service }: StandbyView,
+): Promise<RebuildAnswer | undefined> {
   const master = members.find(({ name }) => name === group.master);
   const body = { step: 'measure', service: service.name } as const;
   const said = master && (await executor.request(rebuildRequest(master, body)));
+  return said?.succeeded ? answerFrom(group.master, said, RebuildAnswer) : undefined;
+}
+
+/** Throws if the standby's data may be all that a crash of the primary would leave. Only Redis can be like that. */
+function requireOtherCopy(view: StandbyView, found: RebuildAnswer, primary?: RebuildAnswer): void {
+  const { group, runner, service } = view;
+  const isVolatile = primary?.isVolatile ?? found.keepsOldData;
+  const hasNoData = found.isDiscarded && isDown(service);
+  if (!isVolatile || hasNoData || !isLastStandby(view)) return;
+  const danger = `a crash of ${service.name} there during the rebuild could lose data that only ${runner.name} has`;
+  const otherWay = 'or bring another standby into sync first';
+  if (primary === undefined)
+    throw refused(
+      `koi cannot see whether ${group.master} has an append-only file, so ${danger}`,
+      `make sure that this command can log in to ${group.master}, and that it has this version of koi`,
+      otherWay,
+    );
+  throw refused(
+    `${group.master} has no append-only file, so ${danger}`,
+    `add "appendonly yes" to the server's configuration file on ${group.master}: koi applies it without a restart`,
+    'run the same command again when the server has written that log, which takes about as long as a dump',
+    otherWay,
+  );
+}
+
+/** Throws if the primary's data would not fit on the standby. Returns a warning if their size is unknown. */
+function checkRoom(
+  { group, runner }: StandbyView,
+  { directory, freeBytes }: RebuildAnswer,
+  primary?: RebuildAnswer,
+): readonly string[] {
   const room = `${runner.name} has ${formatBytes(freeBytes)} free in ${directory}`;
   // The copy itself needs neither ssh to the master nor this release there.
-  if (!said?.succeeded)
+  if (primary === undefined)
     return [`koi cannot measure the data on ${group.master}, so check that it fits: ${room}.`];
-  const { bytes } = answerFrom(group.master, said, RebuildAnswer);
+  const { bytes } = primary;
   if (bytes < freeBytes) return [];
   throw refused(
     `the copy needs about ${formatBytes(bytes)}, but ${room}`,
@@ -85,17 +122,17 @@ async function checkRoom(
 
 /** Returns what the rebuild will do and cost, as sentences. */
 function consequencesOf(view: StandbyView, found: RebuildAnswer): readonly string[] {
-  const { group, runner, service, inSync } = view;
+  const { group, runner, service } = view;
   const { name } = runner;
   const others = runner.services.flatMap((one) => (one === service ? [] : one.name)).join(', ');
-  const isLastStandby = inSync.every((one) => one === name || one === group.master);
   return [
     `koi will replace the data of ${service.name} in ${found.directory} on ${name} with a copy from ${group.master}.`,
     found.keepsOldData
       ? 'The old files will be set aside in that directory.'
       : 'The old data will be removed when the copy is complete.',
     `Until the copy is complete, ${name} can neither take over nor serve readers.`,
-    isLastStandby && `No other standby is in sync, so no failover is possible during that time.`,
+    isLastStandby(view) &&
+      `No other standby is in sync, so no failover is possible during that time.`,
     holdsUpCommits(view) &&
       `Because of synchronous: strict, ALL COMMITS WILL WAIT until a standby is in sync again.`,
     found.hasOwnWrites &&
@@ -165,7 +202,9 @@ export function rebuildOn(executor: Executor): Run<RebuildOptions> {
       const steps = [remark(`${standby.name} is already being rebuilt`), waiting];
       return await takeSteps(session, interpreter, steps, options);
     }
-    const warnings = await checkRoom(executor, seen, planned, found);
+    const primary = await measurePrimary(executor, seen, planned);
+    requireOtherCopy(planned, found, primary);
+    const warnings = checkRoom(planned, found, primary);
     const risks = [...consequencesOf(planned, found), ...warnings];
     const asks = !options.yes && !options.dryRun;
     if (asks)

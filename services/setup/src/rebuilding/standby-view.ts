@@ -61,6 +61,16 @@ export function holdsUpCommits({ primary, inSync, runner }: StandbyView): boolea
   return isStrict && inSync.includes(runner.name) && inSync.length <= 2;
 }
 
+/** Whether no other standby is in sync. */
+export function isLastStandby({ group, runner, inSync }: StandbyView): boolean {
+  return inSync.every((name) => name === runner.name || name === group.master);
+}
+
+/** Whether the service's server is not running. */
+export function isDown({ state }: Service): boolean {
+  return state === ServiceState.STOPPED || state === ServiceState.FAILED;
+}
+
 function whyNoPrimary(view: StandbyView): string | undefined {
   const { group, service, primary } = view;
   const master = group.runners.find(({ name }) => name === group.master);
@@ -118,9 +128,9 @@ export function obstacleIn(view: StandbyView): Failure | undefined {
 /** Returns why the standby's data must not be discarded yet, or undefined if it is stopped, and no commit needs it. */
 export function whyStillInUse(view: StandbyView): string | undefined {
   const { runner, service, primary, inSync } = view;
-  const isDown = service.state === ServiceState.STOPPED || service.state === ServiceState.FAILED;
   const hasStopped = runner.state === RunnerState.STOPPED || runner.state === RunnerState.FAILED;
-  if (!runner.stopped || !hasStopped || !isDown) return `${runner.name} has not stopped yet`;
+  if (!runner.stopped || !hasStopped || !isDown(service))
+    return `${runner.name} has not stopped yet`;
   const commitsWait = primary?.replication?.commits !== CommitPolicy.OFF;
   return commitsWait && inSync.includes(runner.name) && !holdsUpCommits(view)
     ? `commits still rely on ${runner.name}`

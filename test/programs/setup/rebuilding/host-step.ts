@@ -15,7 +15,7 @@ export const CLUSTER = `rebuild-${process.pid}`;
 export function takeRebuildStep(
   agent: string,
   settings: Settings,
-  step: 'inspect' | 'discard' | 'review',
+  step: 'measure' | 'inspect' | 'discard' | 'review',
   acceptsOwnWrites = false,
   wrapper: readonly string[] = [],
 ): { readonly code: number | null; readonly said: string } {

@@ -28,6 +28,7 @@ import { rebuildingWith } from './typed-rebuild.ts';
 class World {
   databases = ['db'];
   found: Partial<RebuildAnswer> = { directory: '/data', freeBytes: 2_000 };
+  isPrimaryVolatile = false;
   /** The hosts whose release lacks the command. */
   outdated: readonly string[] = [];
   /** What has changed the hosts, in its order. */
@@ -96,7 +97,8 @@ class World {
     const { step } = body as RebuildStep;
     if (this.outdated.includes(host.name)) return failed('unknown command', 2);
     if (step === 'list') return printed(host.name === 'c' ? [] : this.databases);
-    if (step === 'measure') return printed({ directory: '/data', bytes: 1_000 });
+    if (step === 'measure')
+      return printed({ directory: '/data', bytes: 1_000, isVolatile: this.isPrimaryVolatile });
     if (step === 'discard') {
       this.#effect(`discard while ${this.inSync} in sync`);
       this.found = { ...this.found, isDiscarded: true };
@@ -166,6 +168,8 @@ function withState(index: number, state: RunnerState): World['change'] {
 
 const RESTART = create(RestartSchema, { step: RestartStep.STOP });
 
+const REDIS = { directory: '/data', freeBytes: 2_000, keepsOldData: true };
+
 const REFUSALS: readonly (readonly [string, Partial<World>, RegExp])[] = [
   ['a', {}, /a is the master/],
   ['c', {}, /c has no database: it is a witness/],
@@ -184,6 +188,9 @@ const REFUSALS: readonly (readonly [string, Partial<World>, RegExp])[] = [
   ['b', { change: (view) => Object.assign(view, { maintenance: true }) }, /maintenance is on/],
   ['b', { change: (view) => Object.assign(view, { target: 'b' }) }, /switchover is in progress/],
   ['b', { change: (view) => Object.assign(view, { restart: RESTART }) }, /rolling restart is in/],
+  ['b', { isPrimaryVolatile: true }, /a has no append-only file.*"appendonly yes"/s],
+  ['b', { isPrimaryVolatile: true, found: { ...REDIS, isDiscarded: true } }, /that only b has/],
+  ['b', { found: REDIS, outdated: ['a'] }, /cannot see whether a has an append-only file/],
   ['b', { readReplica: ReadReplicaState.PAUSED }, /replay is paused on b/],
   [
     'b',
@@ -233,6 +240,13 @@ for (const [changes, warning] of WARNINGS)
     const said = await worldWith(changes).type('b', { answer: 'b' });
     t.regex(said, new RegExp(`${warning.source}.*Type b to confirm.*replicating again`, 's'));
   });
+
+test('a primary needs no log if another standby is in sync, or this one has nothing to lose', async (t) => {
+  const empty = { isStopped: true, found: { ...REDIS, isDiscarded: true } };
+  const change: World['change'] = ({ replicated }) => replicated[0]?.inSync.push('c');
+  for (const changes of [{ change }, empty])
+    t.regex(await worldWith({ isPrimaryVolatile: true, ...changes }).type(), /replicating again/);
+});
 
 test('it stops only the group of the database', async (t) => {
   const world = worldWith({ group: 'shop', databases: ['cache', 'db'] });
