@@ -99,7 +99,7 @@ here('at most six commands put the running wiki under koi', async (t) => {
   t.true(lines.filter(({ line }) => line.startsWith('koi-')).length <= 6);
   for (const mark of marks) await typeBlock(mark);
   editor.server = ADDRESS;
-  await untilVerdict(t, '^READY: a[^;]*$');
+  await untilVerdict(t, '^READY: a[^;]*; warning: nobody is notified [^;]*$');
   await assertNoLoss(t);
 });
 

@@ -112,6 +112,7 @@ here('K6: six commands put the running Redmine under koi', async (t) => {
   t.regex(await typeCommands(PROTECT.units), /Not READY: apache2 on b: it lacks \S+redmine\.conf/);
   t.regex(await typeCommands(PROTECT.copy), /~ \/etc\/redmine\/default\/database\.yml/);
   reporter.server = ADDRESS;
+  await desk.type('koi-setup notify none');
   await untilVerdict(t, WITHOUT_WARNING);
   await assertNoLoss(t);
   t.deepEqual(await hostsWithTimer(), ['a']);
@@ -119,7 +120,6 @@ here('K6: six commands put the running Redmine under koi', async (t) => {
 
 here('K7: a switchover shows that b works, and koi says when a has last served', async (t) => {
   t.timeout(600_000);
-  t.regex(await witness().type('koi-admin why'), /has never served with all checks passing/);
   await switchOverTo(t, 'b');
   await assertNoLoss(t);
   t.deepEqual(await hostsWithTimer(), ['b']);
@@ -173,7 +173,7 @@ here('K6: one command replaces a dead host with a bare Debian', async (t) => {
   await untilVerdict(t, WITHOUT_WARNING);
   t.is(await desk.host('b').type(`dpkg-query -W -f '\${Version}' redmine`), versions.later);
   t.deepEqual(await hostsWithTimer(), ['a']);
-  t.regex(await witness().type('koi-admin why'), /has never served/);
+  t.regex(await witness().type('koi-admin why'), /has never served with all checks passing/);
   await switchOverTo(t, 'b');
   await assertNoLoss(t);
   t.deepEqual(await hostsWithTimer(), ['b']);
