@@ -26,6 +26,8 @@ export const RebuildRequest = v.object({
   step: Step,
   service: CopiedService,
   acceptsOwnWrites: AcceptsOwnWrites,
+  /** The content of `password-file`, for the step that asks a server. */
+  password: v.optional(v.string(), ''),
   /** The start of the path under which the agent remembers things until the host boots. */
   record: v.string(),
 });

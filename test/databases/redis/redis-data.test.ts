@@ -158,22 +158,23 @@ test('a server that has lost its data is not promoted unless an administrator ac
   t.is(trial.run('a', 'promote', lost).code, 0);
 });
 
-test("a rebuild counts the master's data as volatile until koi has turned its log on", async (t) => {
+test("a rebuild counts the master's data as volatile until its log is complete, despite an old one", async (t) => {
   const trial = new RedisTrial(t);
+  const settings = trial.files.settingsOf('a');
   const isVolatile = (): boolean =>
-    JSON.parse(takeRebuildStep('redis', trial.files.settingsOf('a'), 'measure').said).isVolatile;
-  trial.files.configure('a', 'appendonly no');
+    JSON.parse(takeRebuildStep('redis', settings, 'measure', false, network.enter('a')).said)
+      .isVolatile;
   trial.begin();
   ask(network, 'a', 'set', 'deed', '1');
-  ask(network, 'a', 'save');
-  t.true(isVolatile());
-  trial.files.configure('a', 'appendonly yes');
-  t.true(isVolatile(), 'only the setting has changed');
-  trial.run('a', 'status');
   await untilLogged();
   t.false(isVolatile());
-  trial.files.configure('a', 'appendonly no');
+  ask(network, 'a', 'config', 'set', 'appendonly', 'no');
   t.true(isVolatile());
+  // In microseconds for each key.
+  ask(network, 'a', 'config', 'set', 'rdb-key-save-delay', '60000000');
+  ask(network, 'a', 'config', 'set', 'appendonly', 'yes');
+  t.true(isVolatile());
+  ask(network, 'a', 'config', 'set', 'rdb-key-save-delay', '0');
 });
 
 test('an accepted loss promotes no empty server whose files a rebuild has set aside', async (t) => {

@@ -1,4 +1,5 @@
-// The part of `koi-setup rebuild-standby` that all databases share. It needs no server, since that may not start.
+// The part of `koi-setup rebuild-standby` that all databases share. It needs no server on the standby, since that may
+// not start.
 import { type RebuildAnswer, RebuildRequest } from '@koi/lib/services/standby-rebuild';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { newCopyIn, requireMounted } from './data-directory.ts';
@@ -13,7 +14,8 @@ export interface ReplaceableData {
   readonly directory: string;
   /** The patterns of the files that a copy leaves out. */
   readonly uncopied: readonly string[];
-  readonly isVolatile?: boolean;
+  /** Asks the running primary whether a crash would lose writes that it has long confirmed. */
+  isVolatile?(): Promise<boolean>;
   /** Throws if a copy could not replace the data. */
   requireReplaceable?(): void;
   inspect(): Findings;
@@ -33,8 +35,11 @@ async function takeStep(
   data: ReplaceableData,
   { step, acceptsOwnWrites }: RebuildRequest,
 ): Promise<Partial<RebuildAnswer>> {
-  const { directory, uncopied, isVolatile = false } = data;
-  if (step === 'measure') return { directory, isVolatile, ...(await sizesOf(directory, uncopied)) };
+  const { directory, uncopied } = data;
+  if (step === 'measure') {
+    const isVolatile = (await data.isVolatile?.()) ?? false;
+    return { directory, isVolatile, ...(await sizesOf(directory, uncopied)) };
+  }
   if (step === 'review') return { directory, ...data.inspect() };
   await requireMounted(directory);
   data.requireReplaceable?.();

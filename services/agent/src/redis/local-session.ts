@@ -1,7 +1,8 @@
 // The agent's connection to this host's server. All commands use it: a delayed one must not run after a newer one.
 import type { Duration } from '@koi/lib/base/time';
 import { KeptConnection } from '../io/kept-connection.ts';
-import { type Login, type RedisConnection, ServerError } from './session.ts';
+import type { ServerSettings } from './core/snapshot.ts';
+import { type Login, RedisConnection, ServerError, socketDriverFor } from './session.ts';
 
 const ANSWER_MAX: Duration = 5_000;
 
@@ -35,4 +36,14 @@ export class LocalConnection extends KeptConnection<RedisConnection> {
   send(...words: readonly string[]): Promise<unknown> {
     return this.use(ANSWER_MAX, (connection) => connection.send(...words));
   }
+}
+
+/** Returns a connection for a request of koi-setup, which runs next to the agent. */
+export function connectionFor(
+  settings: ServerSettings,
+  driverFor = socketDriverFor,
+): LocalConnection {
+  const endpoint = { address: '127.0.0.1', port: settings.port };
+  const connection = (onEnd: () => void) => new RedisConnection(driverFor(endpoint, onEnd));
+  return new LocalConnection({ connection, logins: () => [settings, settings] }, () => {});
 }

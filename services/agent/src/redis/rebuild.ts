@@ -9,10 +9,12 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { isSameFile, mayAccess, namesIn } from '../io/owned-files.ts';
 import type { ReplaceableData } from '../io/rebuild-request.ts';
 import { processesNamed } from '../io/server-processes.ts';
-import { type Configuration, configurationIn, wantsAof } from './configuration.ts';
+import { ANSWER_MAX } from '../release/released-server.ts';
+import { type Configuration, configurationIn } from './configuration.ts';
 import { FILE_NAMES } from './core/disk-data.ts';
 import { ASIDE, diskDataOf, setAsideIn } from './data-files.ts';
 import { serverSettingsIn } from './instance.ts';
+import { connectionFor } from './local-session.ts';
 
 /** Matches what follows `appendfilename` in the name of a part of the log. */
 const PART = /^\.(\d+\.(base\.(rdb|aof)|incr\.aof)|manifest)$/;
@@ -62,16 +64,24 @@ function placeFor(file: string, directory: string, aside: string): string {
 }
 
 /** Finds the data of a Redis or Valkey service on this host. */
-export async function findRedisData({ service }: RebuildRequest): Promise<ReplaceableData> {
-  const configuration = configurationIn(serverSettingsIn(service.settings, '').configuration);
+export async function findRedisData({
+  service,
+  password,
+}: RebuildRequest): Promise<ReplaceableData> {
+  const settings = serverSettingsIn(service.settings, password);
+  const configuration = configurationIn(settings.configuration);
   const { directory } = configuration;
-  const { dump, aof } = diskDataOf(configuration, undefined);
   return {
     directory,
-    // The log has no position until its first rewrite has succeeded.
-    isVolatile: !wantsAof(configuration) || aof.position === undefined,
+    async isVolatile() {
+      // Until its first rewrite has succeeded, a log is missing or old. Redis does not say which rewrite is the first.
+      const server = connectionFor(settings);
+      const { writesAof, isRewritingAof } = await server.use(ANSWER_MAX, (one) => one.ask());
+      return !writesAof || isRewritingAof;
+    },
     uncopied: [`${ASIDE}*`],
     inspect() {
+      const { dump, aof } = diskDataOf(configuration, undefined);
       return {
         isDiscarded: !dump.hasData && !aof.hasData,
         keepsOldData: true,

@@ -21,8 +21,8 @@ import { loginSettings, typedPasswordOf } from './core/decided-settings.ts';
 import type { Info, ServerSettings } from './core/snapshot.ts';
 import { whyOtherPassword } from './filed-users.ts';
 import { serverSettingsIn } from './instance.ts';
-import { LocalConnection } from './local-session.ts';
-import { RedisConnection, socketDriverFor } from './session.ts';
+import { connectionFor, type LocalConnection } from './local-session.ts';
+import { socketDriverFor } from './session.ts';
 
 /**
  * The longest time that the trial dump may take. By default the agent gives the final dump three minutes, and then
@@ -52,10 +52,7 @@ export class RedisRelease implements ReleasedServer {
     this.#request = request;
     this.#files = files;
     this.#settings = serverSettingsIn(request.service.settings, passwordOf(request));
-    const endpoint = { address: '127.0.0.1', port: this.#settings.port };
-    const connection = (onEnd: () => void) => new RedisConnection(driverFor(endpoint, onEnd));
-    const logins = () => [this.#settings, this.#settings] as const;
-    this.#connection = new LocalConnection({ connection, logins }, () => {});
+    this.#connection = connectionFor(this.#settings, driverFor);
   }
 
   async inspect(): Promise<StepResult> {

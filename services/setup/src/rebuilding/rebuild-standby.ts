@@ -86,17 +86,18 @@ function requireOtherCopy(view: StandbyView, found: RebuildAnswer, primary?: Reb
   const hasNoData = found.isDiscarded && isDown(service);
   if (!isVolatile || hasNoData || !isLastStandby(view)) return;
   const danger = `a crash of ${service.name} there during the rebuild could lose data that only ${runner.name} has`;
-  const otherWay = 'or bring another standby into sync first';
+  const otherWay = 'koi needs no such file if another standby is in sync';
   if (primary === undefined)
     throw refused(
       `koi cannot see whether ${group.master} has an append-only file, so ${danger}`,
-      `make sure that this command can log in to ${group.master}, and that it has this version of koi`,
+      `make sure that this command can log in to ${group.master} and its server, and that it has this version of koi`,
       otherWay,
     );
   throw refused(
-    `${group.master} has no append-only file, so ${danger}`,
-    `add "appendonly yes" to the server's configuration file on ${group.master}: koi applies it without a restart`,
+    `${group.master} has no complete append-only file, so ${danger}`,
+    `change "appendonly" to "yes" in the server's configuration on ${group.master}: koi applies it without a restart`,
     'run the same command again when the server has written that log, which takes about as long as a dump',
+    'afterwards, give the other hosts that setting with `koi-setup copy-config`',
     otherWay,
   );
 }

@@ -6,7 +6,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { installedServices } from '../configuration/copied-services.ts';
+import { installedServices, passwordOf } from '../configuration/copied-services.ts';
 import { requireNoUpgrade } from '../leaving/database-release.ts';
 import { askProgram } from '../own-host/agent-program.ts';
 
@@ -41,7 +41,8 @@ async function answerTo(session: CommandRun, text: string): Promise<RebuildAnswe
   if (asked.step === 'inspect' || asked.step === 'discard') requireNoUpgrade(service);
   const { cluster, name } = await readConfig(session);
   const record = `/run/koi-${cluster}-${name}-${service.name}`;
-  const request: RebuildRequest = { ...asked, service, record };
+  const password = asked.step === 'measure' ? passwordOf(service) : '';
+  const request: RebuildRequest = { ...asked, service, password, record };
   const { markForRoot, ...answer } = await askProgram('rebuild', request, RebuildAnswer);
   if (asked.step === 'discard' && markForRoot !== undefined) markAsRoot(markForRoot);
   const { delayedReplicas } = service.settings;

@@ -188,7 +188,7 @@ const REFUSALS: readonly (readonly [string, Partial<World>, RegExp])[] = [
   ['b', { change: (view) => Object.assign(view, { maintenance: true }) }, /maintenance is on/],
   ['b', { change: (view) => Object.assign(view, { target: 'b' }) }, /switchover is in progress/],
   ['b', { change: (view) => Object.assign(view, { restart: RESTART }) }, /rolling restart is in/],
-  ['b', { isPrimaryVolatile: true }, /a has no append-only file.*"appendonly yes"/s],
+  ['b', { isPrimaryVolatile: true }, /a has no complete append-only file.*"appendonly" to "yes"/s],
   ['b', { isPrimaryVolatile: true, found: { ...REDIS, isDiscarded: true } }, /that only b has/],
   ['b', { found: REDIS, outdated: ['a'] }, /cannot see whether a has an append-only file/],
   ['b', { readReplica: ReadReplicaState.PAUSED }, /replay is paused on b/],
