@@ -24,6 +24,8 @@ const packagesOf = (debian: Debian) => [
   'needrestart',
   'unattended-upgrades',
   'resource-agents',
+  // koi's Node needs this, and guests cannot download it.
+  'libatomic1',
   // PostgreSQL needs these. They are large, and each guest would have to unpack them.
   DEBIANS[debian].llvm,
   'libxslt1.1',
