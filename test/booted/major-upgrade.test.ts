@@ -54,7 +54,7 @@ test.before('install', async (t) => {
     debian: 'bookworm',
     homes: HOMES,
     before: LAYOUT,
-    settings: () => 'may-lose: unlogged-tables\n',
+    settings: () => 'may-lose: [unlogged-tables, logical-slots]\n',
   });
   await cluster.sql(
     'a',
