@@ -57,6 +57,13 @@ here(
     await desk.guests.until('the new check has failed', ({ verdict }) =>
       /maildir/.test(`${verdict?.reasons}`),
     );
-    t.is(await desk.type('koi-setup diff shop --package koi.deb'), 'no differences\n');
+    // 0.3.0 has started the servers on all addresses, and only a restart changes that.
+    await desk.guests.until('the servers need a restart', ({ runners }) =>
+      runners.some(({ services }) =>
+        services.some(({ pendingRestart }) => pendingRestart === 'listen_addresses'),
+      ),
+    );
+    const { out } = await desk.attempt('koi-setup diff shop --package koi.deb');
+    t.regex(out, /^1\. restarts the services .*\n1 change\./s);
   },
 );
