@@ -157,7 +157,8 @@ here('K6: an upgrade in the order of the guide raises no alarm', async (t) => {
   const since = Date.now();
   await typeBlock(upgrades, 'standby');
   await untilVerdict(t, WITHOUT_WARNING);
-  t.notRegex(await desk.host('b').journal('koi-runner', since), /has failed/);
+  // A survey may fall into the installation, and then finds the package half-configured.
+  t.notRegex(await desk.host('b').journal('koi-runner', since), /(?<!same-packages) has failed/);
   await switchOverTo(t, 'b');
   await assertNoLoss(t);
   await switchOverTo(t, 'a');
@@ -226,7 +227,8 @@ here(
     t.regex(await witness().type('koi-admin why'), /has never served/);
     t.regex(await typeBlock(comparison, 'copy'), /\+ \S+redmine\.conf/);
     await desk.type('koi-setup copy-config --yes');
-    await untilVerdict(t, '^READY');
+    await untilVerdict(t, '^READY.*apache2 on a: this host has taken over from b');
+    await witness().type('koi-admin recover');
     await desk.host('b').type(`ls ${SITE} /var/lib/koi-former/*/etc/redmine/default/database.yml`);
     await typeBlock(upgrades, 'standby');
     await untilVerdict(t, WITHOUT_WARNING);
