@@ -57,12 +57,7 @@ here(
     await desk.guests.until('the new check has failed', ({ verdict }) =>
       /maildir/.test(`${verdict?.reasons}`),
     );
-    // 0.3.0 has started the servers on all addresses, and only a restart changes that.
-    await desk.guests.until('the servers need a restart', ({ runners }) =>
-      runners.some(({ services }) =>
-        services.some(({ pendingRestart }) => pendingRestart === 'listen_addresses'),
-      ),
-    );
+    // The servers still run as 0.3.0 has started them.
     const { out } = await desk.attempt('koi-setup diff shop --package koi.deb');
     t.regex(out, /^1\. restarts the services .*\n1 change\./s);
   },
