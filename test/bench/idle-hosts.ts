@@ -21,7 +21,7 @@ const MINUTE: Duration = 60_000;
 export const STATUS_DEFAULT: Duration = 10_000;
 
 /** The most memory of a host with koi, in MB. It is close to what koi needs, so that a regression shows. */
-export const MEMORY_MAX = 160;
+export const MEMORY_MAX = 145;
 
 /** The same with PostgreSQL's agent. */
 export const POSTGRESQL_MEMORY_MAX = 205;

@@ -16,21 +16,23 @@ interface Size {
   readonly count: number;
   /** After this time, another host may be promoted. */
   readonly grace: Duration;
+  /** The longest time until all services are down. */
+  readonly downMax: Duration;
 }
 
 /** Numbers of services, each with a `demoteGrace` that the check `demotes-in-time` accepts on a slow machine. */
 const SIZES: readonly Size[] = [
-  { count: 10, grace: 1_000 },
-  { count: 50, grace: 2_000 },
-  { count: 100, grace: 4_000 },
+  { count: 10, grace: 1_000, downMax: 1_000 },
+  { count: 50, grace: 2_000, downMax: 1_000 },
+  { count: 100, grace: 4_000, downMax: 2_000 },
 ];
 const PRIORITIES = 10;
 
-function partsOf({ grace }: Size) {
+function partsOf({ downMax }: Size) {
   return {
     switchover: { what: 'a switchover', bound: 3_000, unit: 'ms' },
-    byRunner: { what: 'down by koi-runner', bound: grace, unit: 'ms' },
-    byDeadman: { what: 'down by koi-deadman', bound: grace, unit: 'ms' },
+    byRunner: { what: 'down by koi-runner', bound: downMax, unit: 'ms' },
+    byDeadman: { what: 'down by koi-deadman', bound: downMax, unit: 'ms' },
     killed: { what: 'killed instead of demoted', bound: 0, unit: '' },
   } as const;
 }
