@@ -10,6 +10,7 @@ import { type Interpreter, type Outcome, outcomeOf, waitOutcome } from '../hosts
 import type { Host } from '../hosts/shell-host.ts';
 import type { Order } from '../own-host/admin-orders.ts';
 import {
+  isLastStandby,
   obstacleIn,
   type StandbyView,
   viewOf,
@@ -39,6 +40,17 @@ export function rebuildRequest(host: Host, body: RebuildStep): Request {
   return { host, command: ['rebuild-standby-step'], body, locks: body.step === 'discard' };
 }
 
+/** Returns what has made the confirmed plan invalid, or undefined if it still holds. */
+function changeSince(planned: StandbyView, view: StandbyView): string | undefined {
+  const obstacle = obstacleIn(view);
+  if (obstacle !== undefined) return obstacle.message;
+  if (view.group.epoch !== planned.group.epoch)
+    return 'the master has changed since the plan was made';
+  return isLastStandby(view) && !isLastStandby(planned)
+    ? 'no other standby is in sync any more, so the rebuild would be riskier than the plan said'
+    : undefined;
+}
+
 export class RebuildInterpreter implements Interpreter<RebuildWork> {
   readonly clock: Executor['clock'];
   readonly #executor: Executor;
@@ -64,7 +76,7 @@ export class RebuildInterpreter implements Interpreter<RebuildWork> {
     const view = viewOf(await this.#executor.cluster(via), standby.name, planned.service.name);
     if (kind === 'await-copy') return await this.#awaitCopy(view, waited);
     if (view === undefined) return waitOutcome(this.#unknown);
-    await this.#requireSamePrimary(view, kind === 'discard');
+    await this.#requireAsPlanned(view, kind === 'discard');
     if (kind === 'stop') return await this.#give('stop');
     const use = whyStillInUse(view);
     if (use !== undefined) return waitOutcome(use);
@@ -96,23 +108,23 @@ export class RebuildInterpreter implements Interpreter<RebuildWork> {
   }
 
   /**
-   * Throws unless the primary of the plan is still serving. A standby that this run has stopped is started first, since
-   * the cluster may need its data now.
+   * Throws if the plan no longer holds. A standby that this run has stopped is started first, since the cluster may
+   * need its data now.
    */
-  async #requireSamePrimary(view: StandbyView, hasOrderedStop: boolean): Promise<void> {
+  async #requireAsPlanned(view: StandbyView, hasOrderedStop: boolean): Promise<void> {
     const { standby, planned } = this.#rebuild;
-    const obstacle = obstacleIn(view);
-    if (obstacle === undefined && view.group.epoch === planned.group.epoch) return;
+    const change = changeSince(planned, view);
+    if (change === undefined) return;
     const isStopped = hasOrderedStop || view.runner.stopped;
     const isStarted =
       hasOrderedStop && !planned.runner.stopped && (await this.#give('start')).kind === 'done';
     const order = ['koi-admin', 'start', standby.name, ...planned.group.option].join(' ');
     throw refused(
-      obstacle?.message ?? 'the master has changed since the plan was made',
+      change,
       `this run has not changed the data on ${standby.name}`,
       ...(isStarted ? [`${standby.name} was started again`] : []),
       ...(isStopped && !isStarted ? [`${standby.name} is stopped: \`${order}\` starts it`] : []),
-      'when another host is serving as the primary, run the same command again',
+      'run the same command again while another host is serving as the primary',
     );
   }
 

@@ -5,7 +5,7 @@ import { formatBytes } from '@koi/lib/base/byte-size';
 import type { Duration } from '@koi/lib/base/time';
 import { ServiceNames } from '@koi/lib/services/configuration-copy';
 import { RebuildAnswer } from '@koi/lib/services/standby-rebuild';
-import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { Run } from '@koi/lib/terminal/terminal';
 import {
@@ -16,7 +16,7 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { answerFrom, answerTo } from '../hosts/host-request.ts';
+import { answerFrom, answerTo, failureOn } from '../hosts/host-request.ts';
 import type { Executor } from '../hosts/host-work.ts';
 import { remark, type StepOf, takeSteps } from '../hosts/setup-steps.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
@@ -67,30 +67,38 @@ async function chooseService(executor: Executor, host: Member, named?: string): 
   return named ?? first;
 }
 
-/** Describes the primary's data. Undefined if koi cannot log in to the master, or that has an earlier release. */
+/** The primary's data, or the reason why koi cannot see them. */
+type Measurement = RebuildAnswer | Failure;
+
 async function measurePrimary(
   executor: Executor,
-  { members }: Survey,
+  { members, absent }: Survey,
   { group, service }: StandbyView,
-): Promise<RebuildAnswer | undefined> {
+): Promise<Measurement> {
   const master = members.find(({ name }) => name === group.master);
+  if (master === undefined)
+    return refused(absent.get(group.master) ?? `koi has not logged in to ${group.master}`);
   const body = { step: 'measure', service: service.name } as const;
-  const said = master && (await executor.request(rebuildRequest(master, body)));
-  return said?.succeeded ? answerFrom(group.master, said, RebuildAnswer) : undefined;
+  const said = await executor.request(rebuildRequest(master, body));
+  return said.succeeded
+    ? answerFrom(master.name, said, RebuildAnswer)
+    : failureOn(master.name, said);
 }
 
 /** Throws if the standby's data may be all that a crash of the primary would leave. Only Redis can be like that. */
-function requireOtherCopy(view: StandbyView, found: RebuildAnswer, primary?: RebuildAnswer): void {
+function requireOtherCopy(view: StandbyView, found: RebuildAnswer, primary: Measurement): void {
   const { group, runner, service } = view;
-  const isVolatile = primary?.isVolatile ?? found.keepsOldData;
+  const isVolatile = primary instanceof Failure ? found.keepsOldData : primary.isVolatile;
   const hasNoData = found.isDiscarded && isDown(service);
   if (!isVolatile || hasNoData || !isLastStandby(view)) return;
   const danger = `a crash of ${service.name} there during the rebuild could lose data that only ${runner.name} has`;
   const otherWay = 'koi needs no such file if another standby is in sync';
-  if (primary === undefined)
+  if (primary instanceof Failure)
     throw refused(
       `koi cannot see whether ${group.master} has an append-only file, so ${danger}`,
-      `make sure that this command can log in to ${group.master} and its server, and that it has this version of koi`,
+      primary.message,
+      ...primary.hints,
+      'fix that, and run the same command again',
       otherWay,
     );
   throw refused(
@@ -106,12 +114,15 @@ function requireOtherCopy(view: StandbyView, found: RebuildAnswer, primary?: Reb
 function checkRoom(
   { group, runner }: StandbyView,
   { directory, freeBytes }: RebuildAnswer,
-  primary?: RebuildAnswer,
+  primary: Measurement,
 ): readonly string[] {
   const room = `${runner.name} has ${formatBytes(freeBytes)} free in ${directory}`;
   // The copy itself needs neither ssh to the master nor this release there.
-  if (primary === undefined)
-    return [`koi cannot measure the data on ${group.master}, so check that it fits: ${room}.`];
+  if (primary instanceof Failure)
+    return [
+      `koi cannot measure the data on ${group.master} (${primary.message}).`,
+      `Check that it fits: ${room}.`,
+    ];
   const { bytes } = primary;
   if (bytes < freeBytes) return [];
   throw refused(
@@ -208,8 +219,11 @@ export function rebuildOn(executor: Executor): Run<RebuildOptions> {
     const warnings = checkRoom(planned, found, primary);
     const risks = [...consequencesOf(planned, found), ...warnings];
     const asks = !options.yes && !options.dryRun;
-    if (asks)
+    if (asks) {
       await confirmByTyping(session, { word: standby.name, needs: 'rebuild-standby', risks });
+      // The question may have waited for hours.
+      requireOtherCopy(planned, found, await measurePrimary(executor, seen, planned));
+    }
     const steps = [...(asks ? [] : risks.map(remark)), ...ordering, waiting];
     return await takeSteps(session, interpreter, steps, options);
   };

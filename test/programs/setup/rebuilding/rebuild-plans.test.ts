@@ -31,6 +31,10 @@ class World {
   isPrimaryVolatile = false;
   /** The hosts whose release lacks the command. */
   outdated: readonly string[] = [];
+  /** Why the primary cannot measure its data. Empty: it can. */
+  primaryError = '';
+  /** Runs while the command waits at its question. */
+  whileAsked: () => void = () => {};
   /** What has changed the hosts, in its order. */
   readonly effects: string[] = [];
   /** Runs before each effect. */
@@ -97,6 +101,7 @@ class World {
     const { step } = body as RebuildStep;
     if (this.outdated.includes(host.name)) return failed('unknown command', 2);
     if (step === 'list') return printed(host.name === 'c' ? [] : this.databases);
+    if (step === 'measure' && this.primaryError !== '') return failed(this.primaryError, 1);
     if (step === 'measure')
       return printed({ directory: '/data', bytes: 1_000, isVolatile: this.isPrimaryVolatile });
     if (step === 'discard') {
@@ -130,9 +135,9 @@ class World {
       request: async (request) => this.#answer(request),
       order: async (_, order) => this.#obey(order),
     };
-    return rebuildingWith(hosts, ['a', 'b', 'c'], line.split(' '), options).catch(
-      (error: Failure) =>
-        error.hints === undefined ? error.message : describeFailure(error, 'koi-setup'),
+    const typed = { ...options, whileAsked: this.whileAsked };
+    return rebuildingWith(hosts, ['a', 'b', 'c'], line.split(' '), typed).catch((error: Failure) =>
+      error.hints === undefined ? error.message : describeFailure(error, 'koi-setup'),
     );
   }
 }
@@ -190,7 +195,8 @@ const REFUSALS: readonly (readonly [string, Partial<World>, RegExp])[] = [
   ['b', { change: (view) => Object.assign(view, { restart: RESTART }) }, /rolling restart is in/],
   ['b', { isPrimaryVolatile: true }, /a has no complete append-only file.*"appendonly" to "yes"/s],
   ['b', { isPrimaryVolatile: true, found: { ...REDIS, isDiscarded: true } }, /that only b has/],
-  ['b', { found: REDIS, outdated: ['a'] }, /cannot see whether a has an append-only file/],
+  ['b', { found: REDIS, outdated: ['a'] }, /whether a has an append-only file.*earlier release/s],
+  ['b', { found: REDIS, primaryError: 'wrong password' }, /cannot see.*on a: wrong password/s],
   ['b', { readReplica: ReadReplicaState.PAUSED }, /replay is paused on b/],
   [
     'b',
@@ -233,6 +239,7 @@ const WARNINGS: readonly (readonly [Partial<World>, RegExp])[] = [
   [{ found: { ...FOUND, hasOwnWrites: true } }, /changes that only b has WILL BE LOST/],
   [{ isStopped: true }, /b is stopped, and will be started/],
   [{ outdated: ['a'] }, /cannot measure the data on a/],
+  [{ primaryError: 'permission denied' }, /cannot measure.*on a: permission denied/],
 ];
 
 for (const [changes, warning] of WARNINGS)
@@ -247,6 +254,27 @@ test('a primary needs no log if another standby is in sync, or this one has noth
   for (const changes of [{ change }, empty])
     t.regex(await worldWith({ isPrimaryVolatile: true, ...changes }).type(), /replicating again/);
 });
+
+test('it changes nothing if the primary loses its log during the question', async (t) => {
+  const world = worldWith({ found: REDIS });
+  world.whileAsked = () => Object.assign(world, { isPrimaryVolatile: true });
+  t.regex(await world.type('b', { answer: 'b' }), /a has no complete append-only file/);
+  t.deepEqual(world.effects, []);
+});
+
+for (const [when, moment, effects] of [
+  ['during the question', 'whileAsked', []],
+  ['during the stop', 'before', ['stop b --ungrouped', 'start b --ungrouped']],
+] as const)
+  test(`the standby keeps its data if the other one drops out ${when}`, async (t) => {
+    const world = worldWith({ change: ({ replicated }) => replicated[0]?.inSync.push('c') });
+    world[moment] = () => {
+      Object.assign(world, { change() {}, inSync: ['a', 'b'] });
+    };
+    const said = await world.type('b', { answer: 'b' });
+    t.regex(said, /no other standby is in sync any more.*has not changed the data on b/s);
+    t.deepEqual(world.effects, [...effects]);
+  });
 
 test('it stops only the group of the database', async (t) => {
   const world = worldWith({ group: 'shop', databases: ['cache', 'db'] });

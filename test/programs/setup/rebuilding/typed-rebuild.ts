@@ -10,12 +10,18 @@ import { basicsOn, memberFacts } from '../memory/executor-basics.ts';
 
 type Hosts = Pick<Executor, 'clock' | 'cluster' | 'request' | 'order'>;
 
-/** Runs the command on host a, and returns what it has printed. `answer` is typed at its question. */
+interface Typed extends RebuildOptions {
+  /** What is typed at the command's question. */
+  readonly answer?: string;
+  readonly whileAsked?: () => void;
+}
+
+/** Runs the command on host a, and returns what it has printed. */
 export async function rebuildingWith(
   hosts: Hosts,
   names: readonly string[],
   args: readonly string[],
-  { answer, ...options }: RebuildOptions & { readonly answer?: string },
+  { answer, whileAsked, ...options }: Typed,
 ): Promise<string> {
   let printed = '';
   const print = (text: string | Uint8Array) => {
@@ -23,6 +29,7 @@ export async function rebuildingWith(
   };
   const ask = async (question: string) => {
     print(`${question}\n`);
+    whileAsked?.();
     return answer ?? '';
   };
   const terminal: Terminal = {
