@@ -57,8 +57,6 @@ here(
     await desk.guests.until('the new check has failed', ({ verdict }) =>
       /maildir/.test(`${verdict?.reasons}`),
     );
-    // The servers still run as 0.3.0 has started them.
-    const { out } = await desk.attempt('koi-setup diff shop --package koi.deb');
-    t.regex(out, /^1\. restarts the services .*\n1 change\./s);
+    t.is(await desk.type('koi-setup diff shop --package koi.deb'), 'no differences\n');
   },
 );

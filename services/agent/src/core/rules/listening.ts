@@ -56,6 +56,14 @@ export function isWiderThanNeeded(configured: readonly string[], { bound }: Sock
   return isLocalOnly(configured) && (bound.includes('0.0.0.0') || bound.includes('::'));
 }
 
+/**
+ * Names a pending change that only closes addresses. `koi-setup apply` restarts a server that lacks an address, but not
+ * one that has too many: that would lock out their clients.
+ */
+export function narrower(setting: string): string {
+  return `a narrower ${setting}`;
+}
+
 /** How a running server differs from one that koi would start now. */
 export interface ListeningReport {
   readonly pending: readonly string[];
@@ -83,8 +91,7 @@ export function judgeListening(
     `clients are connected to ${listed(closing, 3)}, where the server will no longer listen after its next restart. ` +
     `To keep that address, list it in ${setting}, together with localhost and any virtual address`;
   return {
-    // `koi-setup apply` restarts a server that lacks an address, but not one that only has too many.
-    pending: lacks ? [setting] : isWider ? [`a narrower ${setting}`] : [],
+    pending: lacks ? [setting] : isWider ? [narrower(setting)] : [],
     checks:
       isWider && closing.length > 0 ? [checkOf('keeps-clients', 'warning', warning, now)] : [],
   };

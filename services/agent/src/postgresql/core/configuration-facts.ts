@@ -1,5 +1,6 @@
 // What a running server reports about its configuration, and what follows from it.
 import type { Instant } from '@koi/lib/base/time';
+import { narrower } from '../../core/rules/listening.ts';
 import { MIRRORED } from './server-settings.ts';
 
 /** The settings that the agent fetches from the server. A check can read no others. */
@@ -121,7 +122,11 @@ export function pendingSettings(
       source === 'configuration file' || configuration.lines.some((line) => line.name === name)
     );
   });
-  return pending.map(({ name }) => name).toSorted();
+  return pending
+    .map(({ name, setting }) =>
+      name === 'listen_addresses' && setting === '*' ? narrower(name) : name,
+    )
+    .toSorted();
 }
 
 /** The first line that keeps the server from loading its files, or else from starting with them. */
