@@ -111,6 +111,7 @@ here('a unit runs on the master alone, and elsewhere when it has failed', async 
   await desk.host('a').type(`koi-admin promote ${other} --wait`);
   t.deepEqual(await untilSucceeds(other, 'pidof nginx'), [other]);
   await desk.untilReady();
+  await desk.guests.until('the switchover is final', ({ returnTo }) => returnTo === '');
   // koi restarts the unit in place after each of the first three crashes.
   for (const _ of [1, 2, 3, 4]) {
     await untilSucceeds(other, `pidof nginx && koi-admin local | grep -E 'nginx +promoted'`);
