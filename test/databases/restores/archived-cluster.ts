@@ -50,6 +50,8 @@ export class ArchivedCluster {
     this.tool.backUp();
     // Barman removes the WAL from before its first backup.
     this.#segments.length = 0;
+    // The backup blocks this process, so the electors may have closed its connections for lack of a sign of life.
+    await this.cluster.untilSettled();
   }
 
   connectArchive(...hosts: readonly string[]): void {
