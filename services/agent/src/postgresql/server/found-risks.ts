@@ -7,7 +7,7 @@ import { namesIn, textOf } from '../../io/owned-files.ts';
 import { databasesWithUnlogged } from './unlogged-files.ts';
 
 /** Offsets in a slot's file: of its database, which only a logical slot has, and of the option `failover`. */
-const SLOT_FILE = { database: 80, failover: 202 };
+const SLOT_FILE = { database: 80, failover: 194 };
 
 /** Whether a slot is logical, and does not have the option with which PostgreSQL 17 lets it follow the primary. */
 function staysBehind(file: string, version: number): boolean {
