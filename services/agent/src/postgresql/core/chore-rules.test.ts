@@ -57,6 +57,15 @@ const ROWS: readonly (readonly [Partial<ChoreFacts>, Partial<ChoreArguments>])[]
     { 'drops-old-slots': [{ name: 'koi_c', rule: 'drop-a-slot-of-the-old-primary' }] },
   ],
   [{ standing: [], invocation: { ...invocation, value: '42 1 0 sync =' } }, {}],
+  // The master has lost its lease for a moment, and has resumed.
+  [
+    {
+      standing: [],
+      source: { host: 'a', epoch: 2 },
+      invocation: { ...invocation, master: { ...invocation.master, epoch: 2, promotedIn: 1 } },
+    },
+    { 'drops-old-slots': [{ name: 'koi_c', rule: 'drop-a-slot-of-the-old-primary' }] },
+  ],
   [{ standing: [], formerSlot: 'b', receiver: undefined }, {}],
   [
     { usesSlot: true },

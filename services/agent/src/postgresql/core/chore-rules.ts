@@ -62,7 +62,8 @@ function followedMaster({
  */
 function standingSlots(facts: ChoreFacts): readonly string[] | undefined {
   const master = followedMaster(facts);
-  const isReplaced = master && clusterIdentityIn(facts.invocation.value)?.epoch === master.epoch;
+  const { epoch = 0 } = clusterIdentityIn(facts.invocation.value) ?? {};
+  const isReplaced = master && epoch >= (master.promotedIn ?? master.epoch);
   return isReplaced ? facts.standing : undefined;
 }
 
