@@ -9,7 +9,8 @@ import type { Spoken } from '../booted/guest.ts';
 import type { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { CONTROL_ADDRESS } from './machine-disk.ts';
 
-const RUN_MAX: Duration = 300_000;
+/** On a slow machine, the upgrade of the package takes five minutes in the emulator. */
+const RUN_MAX: Duration = 600_000;
 
 /** The host's network namespace becomes the cable between the machine and the switch. */
 const CABLE = `
