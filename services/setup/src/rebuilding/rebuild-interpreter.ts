@@ -124,7 +124,7 @@ export class RebuildInterpreter implements Interpreter<RebuildWork> {
       `this run has not changed the data on ${standby.name}`,
       ...(isStarted ? [`${standby.name} was started again`] : []),
       ...(isStopped && !isStarted ? [`${standby.name} is stopped: \`${order}\` starts it`] : []),
-      'run the same command again while another host is serving as the primary',
+      'when the other hosts are healthy, run the same command again',
     );
   }
 
