@@ -64,7 +64,7 @@ function startServer(t: ExecutionContext) {
     version: Number(VERSION),
     unit: '',
   };
-  const orders = { invocation: ON_B, settings, electors: [] };
+  const orders = { invocation: ON_B, settings, electors: [], successor: '' };
   const instance = new Instance(agent, new RunFiles(join(folder, 'run')), { orders, places });
   instance.withPeer = () => Promise.reject(new Error('a is down'));
   t.teardown(() => {

@@ -56,8 +56,8 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
     return this.#parts;
   }
 
-  async assign(invocation: Invocation, { values }: CallSettings): Promise<void> {
-    const orders = { invocation, settings: settingsOf(POSTGRESQL_SETTINGS, values) };
+  async assign(invocation: Invocation, { values, successor }: CallSettings): Promise<void> {
+    const orders = { invocation, settings: settingsOf(POSTGRESQL_SETTINGS, values), successor };
     if (this.#parts === undefined) {
       const places = parsePlaces(this.#run.read('places')) ?? (await findPlaces(orders.settings));
       const instance = new Instance(this.#agent, this.#run, { orders, places });

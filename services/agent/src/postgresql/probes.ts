@@ -15,6 +15,7 @@ import { notesAfterLogin } from './core/archive-backlog.ts';
 import type { Unlogged } from './core/checks.ts';
 import { runningValue, segmentBytesOf } from './core/configuration-facts.ts';
 import { addressesIn } from './core/server-settings.ts';
+import type { SlotCopies } from './core/slot-rules.ts';
 import type { Instance } from './server/instance.ts';
 import { openLocal } from './server/local-session.ts';
 import {
@@ -27,7 +28,7 @@ import {
 } from './server/questions.ts';
 import { codeOf, LACKS_RIGHT, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
 import { UnloggedTables } from './server/unlogged-tables.ts';
-import { keepWal } from './steps/keep-wal.ts';
+import { keepWal, type SlotFindings } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
 /** The shortest pause between two searches for unlogged tables. */
@@ -81,8 +82,9 @@ export class PostgresProbes {
   readonly #search: RepeatedProbe<readonly string[]>;
   #searchTime: Duration = 0;
   readonly #tables: UnloggedTables;
-  readonly #slots: RepeatedProbe<readonly Check[]>;
+  readonly #slots: RepeatedProbe<SlotFindings | undefined>;
   #receivers: Receivers = [];
+  #copies: SlotCopies = new Map();
   /** The facts given to the last `refresh`, which starts the probes. */
   #facts: ServerFacts = { serverStatus: undefined, details: undefined };
   readonly #comparison: PostgresComparison;
@@ -103,9 +105,8 @@ export class PostgresProbes {
     this.#slots = new RepeatedProbe(async () => {
       const { serverStatus, details } = this.#facts;
       const segmentBytes = segmentBytesOf(details?.configuration);
-      return serverStatus === undefined
-        ? []
-        : await keepWal(instance, serverStatus, this.#receivers, segmentBytes);
+      const heard = { receivers: this.#receivers, copies: this.#copies };
+      return serverStatus && (await keepWal(instance, serverStatus, heard, segmentBytes));
     });
     this.#comparison = new PostgresComparison(instance);
   }
@@ -116,11 +117,11 @@ export class PostgresProbes {
 
   /** How this server differs from the primary, and the warnings about its slots and addresses. */
   get checks(): readonly Check[] {
-    const { value = [], result } = this.#slots;
+    const { value, result } = this.#slots;
     const why = result?.failure && `koi cannot keep WAL for the other hosts: ${result.failure.why}`;
     return [
       ...this.#comparison.checks,
-      ...(why ? [checkOf('replication-slots', 'warning', why, now())] : value),
+      ...(why ? [checkOf('replication-slots', 'warning', why, now())] : (value?.checks ?? [])),
       ...this.#instance.listening.report.checks,
     ];
   }
@@ -160,15 +161,32 @@ export class PostgresProbes {
     if (serverStatus?.isStandby === false && !settings.mayLose.includes('unlogged-tables'))
       void this.#search.refresh(Math.max(SEARCH_EVERY, SEARCH_PAUSE_FACTOR * this.#searchTime));
     else this.#search.forget();
+    this.#copies = this.#copiesOn(peers);
     if (!invocation.isSealing)
       void this.#slots.refresh(
         SLOTS_EVERY,
-        `${serverStatus?.file} ${serverStatus?.senders.length} ${invocation.inSync?.members} ${settings.mayLose}`,
+        [
+          serverStatus?.file,
+          serverStatus?.senders.length,
+          invocation.inSync?.members,
+          settings.mayLose,
+          ...this.#copies,
+        ].join(' '),
       );
     const master = peers.find((host) => host === invocation.master?.name);
     this.#comparison.refresh(serverStatus, this.peer(master)?.isStandby === false);
     if (serverStatus !== undefined) this.#watchListening();
     return this.#probes.refresh(peers, serverStatus && this.#schedulesAfter(serverStatus, urgent));
+  }
+
+  /** Leaves out a host that has not answered, since a standby keeps its copies through a restart. */
+  #copiesOn(peers: readonly string[]): SlotCopies {
+    return new Map(
+      peers.flatMap((host) => {
+        const peer = this.peer(host);
+        return peer?.isStandby ? [[host, peer.failoverSlots]] : [];
+      }),
+    );
   }
 
   #watchListening(): void {
@@ -204,7 +222,8 @@ export class PostgresProbes {
       login: (host) => {
         const usual =
           awaitsMaster && host === invocation.master?.name ? DIFFERING_EVERY : LOGIN_EVERY;
-        return { every: urgent.includes(host) ? URGENT_EVERY : usual, circumstances };
+        const isAwaited = urgent.includes(host) || this.#slots.value?.lacking.includes(host);
+        return { every: isAwaited ? URGENT_EVERY : usual, circumstances };
       },
     };
   }

@@ -111,7 +111,7 @@ export async function recordedHost(t: ExecutionContext, scene: Scene, invocation
   const instance = new Instance(
     agent,
     new RunFiles(join(folder, 'run')),
-    { orders: { invocation, settings }, places },
+    { orders: { invocation, settings, successor: '' }, places },
     async () => ({ ask: (question) => answerOf(answers, host, question), run: unused, close() {} }),
   );
   const peers = new Map<string | undefined, Peer>();

@@ -5,7 +5,7 @@ import type { Follower, Primary } from '../core/synchronous/facts/snapshot.ts';
 import { isSameFile } from '../io/owned-files.ts';
 import { NEW_RELEASE } from '../io/server-processes.ts';
 import { confirmsTooEarly } from './core/checks.ts';
-import { pendingSettings } from './core/configuration-facts.ts';
+import { pendingSettings, runningValue } from './core/configuration-facts.ts';
 import { settingsBelow } from './core/server-settings.ts';
 import type { PostgresStandby } from './core/situation.ts';
 import type { PostgresProbes } from './probes.ts';
@@ -30,10 +30,15 @@ function pendingOf(instance: Instance, { server, details }: Answered): readonly 
   const { invocation } = instance;
   if (details === undefined) return [];
   const { configuration } = details;
+  // A reload turns this setting on, but it works only with the slot that koi names on the command line.
+  const lacksSlot =
+    runningValue(configuration, 'sync_replication_slots') === 'on' &&
+    ownSlot(instance) === undefined;
   const names = [
     ...pendingSettings(configuration, invocation.members.length),
     ...instance.listening.report.pending,
     ...(confirmsTooEarly(configuration, invocation.commits) ? ['synchronous_commit'] : []),
+    ...(lacksSlot ? ['sync_replication_slots'] : []),
     // An upgrade of the package replaces the program, and leaves the server running.
     ...(isSameFile(`/proc/${server}/exe`, instance.program('postgres')) ? [] : [NEW_RELEASE]),
   ];

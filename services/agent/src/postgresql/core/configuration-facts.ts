@@ -8,6 +8,7 @@ export const WATCHED = [
   ...MIRRORED,
   'synchronous_commit',
   'synchronized_standby_slots',
+  'sync_replication_slots',
   'recovery_min_apply_delay',
   'default_transaction_read_only',
   'archive_mode',

@@ -9,6 +9,7 @@ import {
   SLOT_RULES,
   type SlotFacts,
   type SlotMove,
+  uncopiedSlotWarning,
   unusedSlotWarnings,
 } from './slot-rules.ts';
 
@@ -140,14 +141,20 @@ test('a primary warns of a slot that a switchover would lose, or that holds back
     mayFollow: true,
     holdsRows: false,
   };
-  const warning = (changes: Partial<typeof slot>, areCopied = true) =>
-    lostSlotsWarning([{ ...slot, ...changes }], areCopied) ??
+  const warning = (changes: Partial<typeof slot>) =>
+    lostSlotsWarning([{ ...slot, ...changes }]) ??
     unusedSlotWarnings([{ ...slot, ...changes }]).join();
   t.is(warning({}), '');
-  t.regex(warning({}, false), /drops the logical slot feed/);
   t.regex(warning({ mayFollow: false }), /drops the logical slot feed/);
   t.is(warning({ isLogical: false, holdsRows: true }), '');
   t.regex(warning({ isLogical: false, holdsRows: true, isIdlePhysical: true }), /feed .* VACUUM/);
+});
+
+test('a failover slot is safe only if every standby has a copy', (t) => {
+  const copies = new Map(Object.entries({ b: ['feed', 'audit'], c: ['feed'] }));
+  t.is(uncopiedSlotWarning(['feed'], copies), undefined);
+  t.regex(uncopiedSlotWarning(['feed', 'audit'], copies) ?? '', /audit has no usable copy on c,/);
+  t.is(uncopiedSlotWarning(['feed'], new Map()), undefined);
 });
 
 test('a backup that streams is kept unless it ends beyond a fork', (t) => {

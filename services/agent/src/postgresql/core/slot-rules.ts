@@ -63,15 +63,34 @@ interface PrimarySlot
   readonly name: string;
 }
 
-/**
- * Returns the warning about the logical slots of a primary that a takeover would lose, or undefined if there are none.
- * `areCopied`: the standbys copy the logical slots that may follow the primary.
- */
-export function lostSlotsWarning(
-  slots: readonly PrimarySlot[],
-  areCopied: boolean,
+/** For each standby, the failover slots of which it has a usable copy. */
+export type SlotCopies = ReadonlyMap<string, readonly string[]>;
+
+/** Returns the standbys that lack a usable copy of one of these failover slots. */
+export function hostsLacking(slots: readonly string[], copies: SlotCopies): readonly string[] {
+  return [...copies.keys()].filter((host) =>
+    slots.some((name) => !copies.get(host)?.includes(name)),
+  );
+}
+
+/** Returns the warning about the first failover slot that a standby lacks, or undefined if they have all. */
+export function uncopiedSlotWarning(
+  slots: readonly string[],
+  copies: SlotCopies,
 ): string | undefined {
-  const lost = slots.filter(({ isLogical, mayFollow }) => isLogical && !(mayFollow && areCopied));
+  const slot = slots.find((name) => hostsLacking([name], copies).length > 0);
+  if (slot === undefined) return undefined;
+  const hosts = listed(hostsLacking([slot], copies), 4);
+  return (
+    `the failover slot ${slot} has no usable copy on ${hosts}, so a takeover there would drop it with its unread ` +
+    'changes. PostgreSQL copies it only while its client is reading, and only to a standby that was started with ' +
+    `sync_replication_slots = on. Wait for the copy, drop the slot, ${howToAccept('logical-slots')}`
+  );
+}
+
+/** Returns the warning about the logical slots of a primary that no standby can copy, or undefined without such. */
+export function lostSlotsWarning(slots: readonly PrimarySlot[]): string | undefined {
+  const lost = slots.filter(({ isLogical, mayFollow }) => isLogical && !mayFollow);
   if (lost.length === 0) return undefined;
   const names = listed(
     lost.map(({ name }) => name),

@@ -35,6 +35,8 @@ export const OUTPUT_MODE = 0o640;
 export interface Orders {
   readonly invocation: Invocation;
   readonly settings: PostgresqlSettings;
+  /** In `before-demote`: the host that will take over, or empty. */
+  readonly successor: string;
 }
 
 /** This host's PostgreSQL server, with the paths, connections and jobs that the observer and all steps share. */

@@ -262,6 +262,16 @@ export const DECIDERS: Question<v.InferOutput<typeof Deciders>> = {
       or backend_type = 'walsender' and lower(application_name) = any (string_to_array(lower($1), ','))`,
 };
 
+const SlotNames = list(v.string());
+
+/** The failover slots of a primary that are still valid, or the usable copies of them on a standby. */
+export const FAILOVER_SLOTS: Question<v.InferOutput<typeof SlotNames>> = {
+  answer: SlotNames,
+  text: `select json_agg(slot_name) from pg_replication_slots as slot, to_jsonb(slot) as fields
+    where fields ->> 'failover' = 'true' and fields ->> 'invalidation_reason' is null and not temporary
+      and (fields ->> 'synced' = 'true' or not pg_is_in_recovery())`,
+};
+
 const Peer = v.object({
   isStandby: v.boolean(),
   isPaused: v.boolean(),
@@ -270,7 +280,7 @@ const Peer = v.object({
   /** The first segment that it has not archived, and such history files. */
   unarchived: v.nullable(v.pipe(v.string(), v.regex(/^[0-9A-F]{24}$/))),
   histories: list(v.pipe(v.string(), v.regex(/^[0-9A-F]{8}\.history$/))),
-  failoverSlots: list(v.string()),
+  failoverSlots: SlotNames,
 });
 
 export type Peer = v.InferOutput<typeof Peer>;
@@ -289,8 +299,7 @@ export const PEER: Question<Peer> = {
       'histories', case when current_setting('archive_mode') <> 'off' then
         (select json_agg(left(name, 16)) from pg_ls_archive_statusdir()
           where name ~ '^[0-9A-F]{8}[.]history[.]ready$') end,
-      'failoverSlots', (select json_agg(slot_name) from pg_replication_slots as slot
-        where to_jsonb(slot) ->> 'failover' = 'true' and to_jsonb(slot) ->> 'invalidation_reason' is null))
+      'failoverSlots', (${FAILOVER_SLOTS.text}))
     from pg_is_in_recovery() as standby`,
 };
 

@@ -1,11 +1,15 @@
 // Makes a checkpoint before a shutdown, so that the shutdown has little left to write.
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { howToAccept } from '../../core/rules/accepted-losses.ts';
 import { Declined, type Task } from '../../io/database.ts';
 import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
+import { uncopiedSlotWarning } from '../core/slot-rules.ts';
 import { risksIn } from '../server/found-risks.ts';
 import type { Instance } from '../server/instance.ts';
-import { booleanFrom } from '../server/questions.ts';
+import { booleanFrom, FAILOVER_SLOTS } from '../server/questions.ts';
+
+const SUCCESSOR_ANSWER_MAX: Duration = 2_000;
 
 /** Whether the checkpointer sleeps: between two checkpoints, or within one that is spread over time. */
 const CHECKPOINTER_RESTS = booleanFrom(`exists (select from pg_stat_activity
@@ -41,9 +45,26 @@ export async function flushWhenIdle(
 }
 
 /** Declines a switchover that would destroy data. The leader knows only of what the last status has found. */
-async function declineIfLossy({ data, places, settings }: Instance): Promise<void> {
+async function declineIfLossy(instance: Instance): Promise<void> {
+  const { data, places, settings } = instance;
   const accepted: readonly string[] = settings.mayLose;
   const risk = (await risksIn(data, places.version)).find(({ kind }) => !accepted.includes(kind));
   if (risk !== undefined)
     throw new Declined(`${risk.text}: ${risk.remedy}, ${howToAccept(risk.kind)}`);
+  if (!accepted.includes('logical-slots')) await declineIfSuccessorLacksSlots(instance);
+}
+
+async function declineIfSuccessorLacksSlots(instance: Instance): Promise<void> {
+  const { successor } = instance.orders;
+  const slots = await instance.local.ask(FAILOVER_SLOTS);
+  if (successor === '' || slots.length === 0) return;
+  const copies = await instance
+    .withPeer(successor, SUCCESSOR_ANSWER_MAX, (session) => session.ask(FAILOVER_SLOTS))
+    .catch((error) => {
+      throw new Declined(
+        `koi cannot see whether ${successor} has the failover slots: ${messageOf(error)}`,
+      );
+    });
+  const warning = uncopiedSlotWarning(slots, new Map([[successor, copies]]));
+  if (warning !== undefined) throw new Declined(warning);
 }

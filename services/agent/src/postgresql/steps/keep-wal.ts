@@ -8,7 +8,13 @@ import { inSyncOf } from '../../core/stored/stored-value.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
 import { now } from '../../io/waiting.ts';
 import { archiveNeedsFrom } from '../core/archive-backlog.ts';
-import { lostSlotsWarning, unusedSlotWarnings } from '../core/slot-rules.ts';
+import {
+  hostsLacking,
+  lostSlotsWarning,
+  type SlotCopies,
+  uncopiedSlotWarning,
+  unusedSlotWarnings,
+} from '../core/slot-rules.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
 import { storeBacklog } from '../server/backlog-file.ts';
@@ -27,23 +33,35 @@ const STATEMENTS: Readonly<Record<SlotChange['kind'], string>> = {
   drop: 'select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = $1 and not active',
 };
 
-/**
- * Creates, advances and drops the slots with which this server keeps WAL for the other hosts. Resolves with the
- * checks that warn about slots. `heard`: the positions of the master's standbys at the last login.
- */
+/** What the other hosts have answered at their last login. */
+interface Heard {
+  /** The positions of the master's standbys. */
+  readonly receivers: Receivers;
+  readonly copies: SlotCopies;
+}
+
+export interface SlotFindings {
+  /** The checks that warn about slots. */
+  readonly checks: readonly Check[];
+  /** The standbys that lack a copy of one of this primary's failover slots. */
+  readonly lacking: readonly string[];
+}
+
+/** Creates, advances and drops the slots with which this server keeps WAL for the other hosts. */
 export async function keepWal(
   instance: Instance,
   serverStatus: ServerStatus,
-  heard: Receivers,
+  heard: Heard,
   segmentBytes: number,
-): Promise<readonly Check[]> {
+): Promise<SlotFindings> {
   const { invocation, run, agent, settings } = instance;
   // koi-runner has not heard of the hosts, or there has been no primary yet.
-  if (invocation.members.length === 0 || invocation.value === '') return [];
+  if (invocation.members.length === 0 || invocation.value === '')
+    return { checks: [], lacking: [] };
   const { slots, most, checkpoint } = await instance.local.ask(SLOTS);
   const end = (serverStatus.isStandby ? serverStatus.replayed : serverStatus.flushed) ?? 0n;
   const receivers = serverStatus.isStandby
-    ? [...heard, { name: invocation.master?.name, flushed: end }]
+    ? [...heard.receivers, { name: invocation.master?.name, flushed: end }]
     : serverStatus.senders.filter(({ role }) => role === 'koi');
   // If the server was started without koi, nobody would advance the slots.
   const keepsWal =
@@ -75,12 +93,17 @@ export async function keepWal(
     warnings.push(`koi cannot record which WAL has not been archived yet: ${messageOf(error)}`),
   );
   const mayLose = serverStatus.isStandby || settings.mayLose.includes('logical-slots');
-  const loss = mayLose ? undefined : lostSlotsWarning(slots, ownSlot(instance) !== undefined);
+  const guarded = mayLose ? [] : slots;
+  const following = guarded
+    .filter(({ mayFollow, start }) => mayFollow && start !== null)
+    .map(({ name }) => name);
+  const loss = lostSlotsWarning(guarded) ?? uncopiedSlotWarning(following, heard.copies);
   const checks = [
     checkOf('replication-slots', 'warning', warnings.join('. ') || undefined, now()),
     checkOf('keeps-logical-slots', 'warning', loss, now(), 'step-down'),
   ].filter(({ result }) => result !== 'passed');
-  if (changes.length === 0) return checks;
+  const findings = { checks, lacking: hostsLacking(following, heard.copies) };
+  if (changes.length === 0) return findings;
   // These statements wait for the disk, and the status queries must not wait behind them.
   await instance.withServer(CHANGE_MAX, async (session) => {
     for (const change of changes) {
@@ -89,5 +112,5 @@ export async function keepWal(
       if (kind === 'drop') agent.log(`dropped the replication slot ${slot}: ${change.why}`);
     }
   });
-  return checks;
+  return findings;
 }
