@@ -128,6 +128,7 @@ test('sync_replication_slots is turned on in a running cluster', async (t) => {
   createOrdinarySlot(trial);
   await turnFailoverOnLate(trial);
   await untilWarns(trial, /sync_replication_slots/);
+  t.regex(await trial.untilCheck('b', 'has-failover-slots', 'failed'), /sync_replication_slots/);
   for (const host of HOSTS) {
     configureSlots(trial, host);
     trial.sql(host, 'select pg_reload_conf()');

@@ -6,6 +6,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Check } from '../core/facts/check.ts';
 import { peersOf } from '../core/rules/check-table.ts';
 import { copyAdvice } from '../core/rules/copy-advice.ts';
+import { isNamedReplica } from '../core/rules/read-replica.ts';
 import { hasUnprovedCopy } from '../io/copy-count.ts';
 import type { Chore } from '../io/database.ts';
 import { namesIn, writtenAt } from '../io/owned-files.ts';
@@ -358,13 +359,14 @@ export class PostgresObserver {
     const instance = this.#instance;
     const { master } = instance.invocation;
     if (!serverStatus?.isStandby || details === undefined || master === undefined) return undefined;
-    if (ownSlot(instance) === undefined) return undefined;
     const peer = this.#probes.peer(master.name);
+    const wanted = peer?.isStandby === false ? peer.failoverSlots : undefined;
+    // A standby that copies no slots is at fault only if the primary has some that must not be lost.
+    const mayLack =
+      isNamedReplica(instance.invocation) || instance.settings.mayLose.includes('logical-slots');
+    if (ownSlot(instance) === undefined && (mayLack || !wanted?.length)) return undefined;
     const usable = details.slots.filter(({ isSynced, isUsable }) => isSynced && isUsable);
-    return {
-      wanted: peer?.isStandby === false ? peer.failoverSlots : undefined,
-      usable: usable.map(({ name }) => name),
-    };
+    return { wanted, usable: usable.map(({ name }) => name) };
   }
 
   #checks({ serverStatus, details }: ServerFacts): readonly Check[] {

@@ -8,6 +8,7 @@ import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts'
 import { isPartial } from './archive-backlog.ts';
 import { type Configuration, firstMistake, isOn, serverValue } from './configuration-facts.ts';
 import { waitsForDisks } from './server-settings.ts';
+import { HOW_SLOTS_ARE_COPIED } from './slot-rules.ts';
 
 /** The result of the search for unlogged tables: some of their names, or why the search has failed. */
 export type Unlogged =
@@ -24,7 +25,7 @@ export interface FailoverSlots {
 
 /**
  * Whether this standby lacks a usable copy of one of the primary's failover slots, or has not learnt them yet. False
- * without `slots`, as on a server that copies none.
+ * without `slots`, as on a server that needs none.
  */
 export function lacksFailoverSlots(slots: FailoverSlots | undefined): boolean {
   if (slots === undefined) return false;
@@ -202,9 +203,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
         return "this standby has not seen the primary's logical slots yet";
       const missing = failoverSlots.wanted.filter((name) => !failoverSlots.usable.includes(name));
       if (missing.length === 0) return undefined;
-      const remedy =
-        'PostgreSQL copies a slot only while its client is reading changes. ' +
-        `If it still does not, see ${log} for the reason`;
+      const remedy = `${HOW_SLOTS_ARE_COPIED}. If it takes longer, see ${log} for the reason`;
       return (
         `this standby has no usable copy of the logical slot ${missing.join(', ')}, ` +
         `so a takeover would lose it. ${remedy}`

@@ -63,6 +63,10 @@ interface PrimarySlot
   readonly name: string;
 }
 
+export const HOW_SLOTS_ARE_COPIED =
+  'PostgreSQL copies a slot only while its client is reading, and only to a standby that was started with ' +
+  'sync_replication_slots = on. That can take a minute';
+
 /** For each standby, the failover slots of which it has a usable copy. */
 export type SlotCopies = ReadonlyMap<string, readonly string[]>;
 
@@ -83,8 +87,7 @@ export function uncopiedSlotWarning(
   const hosts = listed(hostsLacking([slot], copies), 4);
   return (
     `the failover slot ${slot} has no usable copy on ${hosts}, so a takeover there would drop it with its unread ` +
-    'changes. PostgreSQL copies it only while its client is reading, and only to a standby that was started with ' +
-    `sync_replication_slots = on. Wait for the copy, drop the slot, ${howToAccept('logical-slots')}`
+    `changes. ${HOW_SLOTS_ARE_COPIED}. Wait for the copy, drop the slot, ${howToAccept('logical-slots')}`
   );
 }
 
