@@ -91,7 +91,7 @@ export function uncopiedSlotWarning(
   );
 }
 
-/** Returns the warning about the logical slots of a primary that no standby can copy, or undefined without such. */
+/** Returns the warning about a primary's logical slots that no standby can copy, or undefined if there are none. */
 export function lostSlotsWarning(slots: readonly PrimarySlot[]): string | undefined {
   const lost = slots.filter(({ isLogical, mayFollow }) => isLogical && !mayFollow);
   if (lost.length === 0) return undefined;
