@@ -104,6 +104,23 @@ test('has-failover-slots: the next primary lacks the logical slot', async (t) =>
   t.throws(() => read(trial, 'b'), { message: /replication slot "feed" does not exist/ });
 });
 
+test('a logical slot is still protected if koi cannot change its own slots', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  for (const host of HOSTS) configureSlots(trial, host);
+  await trial.settle();
+  createOrdinarySlot(trial);
+  await untilWarns(trial, /logical slot feed /);
+  const drop =
+    "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical'";
+  // In one call, or koi could create its slots again in between.
+  trial.sql(
+    'a',
+    `${drop} and not active; copy (select where false) to program 'chmod 500 pg_replslot'`,
+  );
+  t.regex(await trial.untilCheck('a', 'replication-slots', 'warning'), /cannot keep WAL/);
+  t.is(slotCheckOf(trial, 'a')?.prevents, 'step-down');
+});
+
 test('planned work waits until the standbys have a copy of a failover slot', async (t) => {
   const trial = await PostgresTrial.openFor(t);
   for (const host of HOSTS) configureSlots(trial, host);

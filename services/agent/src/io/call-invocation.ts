@@ -91,6 +91,7 @@ export function callSettingsIn(wire: WireInvocation, password: string): CallSett
     master: master && { ...memberIn(master), epoch: Number(wire.masterEpoch || wire.epoch) },
     masterPromoted: wire.masterPromoted,
     successor: wire.successor,
+    mayStepDown: wire.mayStepDown,
     needed: needed && { data: needed.data, host: needed.host },
   };
 }

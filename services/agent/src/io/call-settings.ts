@@ -18,6 +18,8 @@ export interface CallSettings {
   readonly masterPromoted: readonly string[];
   /** In `before-demote`: the host that will take over. Empty: the master has to step down anyway. */
   readonly successor: string;
+  /** In a status: the leader waits for it to judge an order that would make this master step down (M15). */
+  readonly mayStepDown: boolean;
   /** The data that the master needs (D4), with the position in koi's form. */
   readonly needed: DataPoint | undefined;
 }

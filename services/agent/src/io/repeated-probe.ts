@@ -77,6 +77,13 @@ export class RepeatedProbe<Value = void> {
     await (wasRunning ? firstResult : this.#running?.end);
   }
 
+  /** Resolves at the end of an attempt that has begun after this call. */
+  async repeat(): Promise<void> {
+    await this.#running?.end;
+    void this.refresh(0, this.#circumstances);
+    await this.#running?.end;
+  }
+
   /** Discards the last result when it no longer predicts anything, as after a restart of the server. */
   forget(): void {
     this.#result = undefined;

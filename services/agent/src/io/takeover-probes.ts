@@ -78,6 +78,11 @@ export class TakeoverProbes<Peer = void> {
     await Promise.all([disk, client, ...logins]);
   }
 
+  /** Logs in to each peer again, and resolves when all attempts have ended. */
+  async repeatLogins(): Promise<void> {
+    await Promise.all(this.#logins.values().map((login) => login.repeat()));
+  }
+
   forgetClient(): void {
     this.#client.forget();
   }

@@ -56,7 +56,8 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
     return this.#parts;
   }
 
-  async assign(invocation: Invocation, { values, successor }: CallSettings): Promise<void> {
+  async assign(invocation: Invocation, call: CallSettings): Promise<void> {
+    const { values, successor, mayStepDown } = call;
     const orders = { invocation, settings: settingsOf(POSTGRESQL_SETTINGS, values), successor };
     if (this.#parts === undefined) {
       const places = parsePlaces(this.#run.read('places')) ?? (await findPlaces(orders.settings));
@@ -64,8 +65,9 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
       const observer = new PostgresObserver(instance, new PostgresProbes(instance));
       this.#parts = { instance, observer };
     }
-    const { instance } = this.#parts;
+    const { instance, observer } = this.#parts;
     instance.orders = orders;
+    observer.isSearchDue = mayStepDown;
     if (instance.places.doubt !== undefined) await instance.findPlaces();
     instance.keepPlaces();
   }

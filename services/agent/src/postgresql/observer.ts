@@ -62,6 +62,9 @@ const SESSION_WITHIN: Duration = 2_000;
 /** A start that takes longer is worth a warning. */
 const USUAL_START_MAX: Duration = 10_000;
 
+/** How long a status searches for data that a step-down would destroy. After that it reports the last result. */
+const SEARCH_MAX: Duration = 5_000;
+
 /** A snapshot for the rules, with the facts and chores that the chosen step may need. */
 export interface Observation {
   readonly snapshot: PostgresSnapshot;
@@ -72,7 +75,7 @@ export interface Observation {
 
 export type ObserverProbes = Pick<
   PostgresProbes,
-  'refresh' | 'results' | 'peer' | 'checks' | 'unlogged' | 'raised'
+  'refresh' | 'searchAgain' | 'results' | 'peer' | 'checks' | 'unlogged' | 'raised'
 >;
 
 interface ServerView {
@@ -83,6 +86,8 @@ interface ServerView {
 }
 
 export class PostgresObserver {
+  /** M15: whether the next status has to look again for data that a step-down would destroy. */
+  isSearchDue = false;
   readonly #instance: Instance;
   readonly #probes: ObserverProbes;
   #watcher: { readonly server: number; readonly watch?: FSWatcher } | undefined;
@@ -353,6 +358,9 @@ export class PostgresObserver {
       ...(lacksSlots ? [invocation.master?.name ?? ''] : []),
     ];
     await awaitFirstResults(this.#probes.refresh(facts, [...peers], urgent), invocation.isSealing);
+    if (!this.isSearchDue || server.kind !== 'primary') return;
+    this.isSearchDue = false;
+    await this.#probes.searchAgain([...peers], Math.min(SEARCH_MAX, invocation.timeLimit / 2));
   }
 
   #failoverSlots({ serverStatus, details }: ServerFacts): FailoverSlots | undefined {

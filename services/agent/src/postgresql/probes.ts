@@ -9,7 +9,7 @@ import { probeDisks } from '../io/disk-probe.ts';
 import { mayAccess, writtenAt } from '../io/owned-files.ts';
 import { Refusal, RepeatedProbe, Withheld } from '../io/repeated-probe.ts';
 import { type Schedules, TakeoverProbes } from '../io/takeover-probes.ts';
-import { now } from '../io/waiting.ts';
+import { now, waitAtMost } from '../io/waiting.ts';
 import { PostgresComparison } from './comparison.ts';
 import { notesAfterLogin } from './core/archive-backlog.ts';
 import type { Unlogged } from './core/checks.ts';
@@ -28,7 +28,7 @@ import {
 } from './server/questions.ts';
 import { codeOf, LACKS_RIGHT, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
 import { UnloggedTables } from './server/unlogged-tables.ts';
-import { keepWal, type SlotFindings } from './steps/keep-wal.ts';
+import { cannotKeepWal, keepWal, type SlotFindings } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
 /** The shortest pause between two searches for unlogged tables. */
@@ -56,6 +56,9 @@ const URGENT_EVERY: Duration = 1_000;
  * there.
  */
 const DIFFERING_EVERY: Duration = 4_000;
+
+/** How long a new search for slots waits for the standbys' answers. One of them may be dead. */
+const LOGINS_MAX: Duration = 500;
 
 const SLOTS_EVERY: Duration = 5_000;
 
@@ -118,10 +121,12 @@ export class PostgresProbes {
   /** How this server differs from the primary, and the warnings about its slots and addresses. */
   get checks(): readonly Check[] {
     const { value, result } = this.#slots;
-    const why = result?.failure && `koi cannot keep WAL for the other hosts: ${result.failure.why}`;
+    const why = result?.failure && cannotKeepWal(result.failure.why);
+    const found = (value?.checks ?? []).filter(({ name }) => !why || name !== 'replication-slots');
     return [
       ...this.#comparison.checks,
-      ...(why ? [checkOf('replication-slots', 'warning', why, now())] : (value?.checks ?? [])),
+      ...(why ? [checkOf('replication-slots', 'warning', why, now())] : []),
+      ...found,
       ...this.#instance.listening.report.checks,
     ];
   }
@@ -177,6 +182,22 @@ export class PostgresProbes {
     this.#comparison.refresh(serverStatus, this.peer(master)?.isStandby === false);
     if (serverStatus !== undefined) this.#watchListening();
     return this.#probes.refresh(peers, serverStatus && this.#schedulesAfter(serverStatus, urgent));
+  }
+
+  /** Looks again for what this primary would destroy by stepping down, for at most `limit`. Call it after `refresh`. */
+  async searchAgain(peers: readonly string[], limit: Duration): Promise<void> {
+    const { agent, settings } = this.#instance;
+    const log = (error: unknown) => agent.log(messageOf(error));
+    const findSlots = async () => {
+      await waitAtMost(Math.min(LOGINS_MAX, limit / 2), this.#probes.repeatLogins(), log);
+      this.#copies = this.#copiesOn(peers);
+      await this.#slots.repeat();
+    };
+    const searches = Promise.all([
+      settings.mayLose.includes('unlogged-tables') || this.#search.repeat(),
+      settings.mayLose.includes('logical-slots') || findSlots(),
+    ]);
+    await waitAtMost(limit, searches, log);
   }
 
   /** Leaves out a host that has not answered, since a standby keeps its copies through a restart. */

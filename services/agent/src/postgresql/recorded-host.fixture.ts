@@ -118,6 +118,7 @@ export async function recordedHost(t: ExecutionContext, scene: Scene, invocation
   for (const name of scene.peers ?? []) peers.set(name, await answerOf(answers, name, PEER));
   const probes: ObserverProbes = {
     refresh: async () => {},
+    searchAgain: async () => {},
     results: { disk: undefined, client: undefined, logins: new Map() },
     peer: (name) => peers.get(name),
     checks: [],

@@ -93,6 +93,7 @@ export async function observeRedis(
     master: undefined,
     masterPromoted: [],
     successor: '',
+    mayStepDown: false,
     needed: undefined,
   };
   instance.assign(invocation, call);

@@ -37,3 +37,10 @@ test('an adoption leaves the services of other groups alone', async (t) => {
     'koi-admin start a --group wiki',
   ]);
 });
+
+test('an adoption stops the master last', (t) => {
+  const group = groupWith('db', { ...CLUSTER, master: 'a' });
+  const database = { service: 'db', names: ['a', 'b', 'c'], group };
+  const [stop] = adoptionSteps(database, { primary: 'a', moves: {}, version: 18 }, '7001');
+  t.like(stop, { kind: 'stop-services', names: ['b', 'c', 'a'] });
+});

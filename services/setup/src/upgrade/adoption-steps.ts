@@ -10,7 +10,7 @@ import { type AdoptionWork, type Step, untilReady } from './upgrade-steps.ts';
  * cluster's identifier for the database.
  */
 export function adoptionSteps(
-  { service, names, group: { group, ungrouped } }: Database,
+  { service, names, group: { group, ungrouped, master } }: Database,
   { primary, moves, version }: Pick<Upgrade, 'primary' | 'moves' | 'version'>,
   identity: string,
 ): readonly Step[] {
@@ -18,7 +18,8 @@ export function adoptionSteps(
     {
       kind: 'stop-services',
       title: `stops the services on ${names.join(', ')}`,
-      names,
+      // In maintenance, koi refuses to stop a master while another host could take over.
+      names: names.toSorted((a, b) => Number(a === master) - Number(b === master)),
       group,
       ungrouped,
     },

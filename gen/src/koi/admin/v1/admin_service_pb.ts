@@ -1845,6 +1845,7 @@ export const AdminService: GenService<{
   },
   /**
    * Demotes and stops a runner's services until StartRunner is called. If the runner was master, another one is elected.
+   * If one of its groups refuses, it is stopped in none.
    *
    * @generated from rpc koi.admin.v1.AdminService.StopRunner
    */

@@ -54,7 +54,7 @@ export async function keepWal(
   heard: Heard,
   segmentBytes: number,
 ): Promise<SlotFindings> {
-  const { invocation, run, agent, settings } = instance;
+  const { invocation, run, settings } = instance;
   // koi-runner has not heard of the hosts, or there has been no primary yet.
   if (invocation.members.length === 0 || invocation.value === '')
     return { checks: [], lacking: [] };
@@ -92,6 +92,10 @@ export async function keepWal(
   await storeBacklog(instance, serverStatus.isStandby).catch((error) =>
     warnings.push(`koi cannot record which WAL has not been archived yet: ${messageOf(error)}`),
   );
+  // A failure must not hide the slots that a step-down would drop.
+  await changeSlots(instance, changes).catch((error) =>
+    warnings.push(cannotKeepWal(messageOf(error))),
+  );
   const mayLose = serverStatus.isStandby || settings.mayLose.includes('logical-slots');
   const guarded = mayLose ? [] : slots;
   const following = guarded
@@ -102,15 +106,22 @@ export async function keepWal(
     checkOf('replication-slots', 'warning', warnings.join('. ') || undefined, now()),
     checkOf('keeps-logical-slots', 'warning', loss, now(), 'step-down'),
   ].filter(({ result }) => result !== 'passed');
-  const findings = { checks, lacking: hostsLacking(following, heard.copies) };
-  if (changes.length === 0) return findings;
+  return { checks, lacking: hostsLacking(following, heard.copies) };
+}
+
+export function cannotKeepWal(why: string): string {
+  return `koi cannot keep WAL for the other hosts: ${why}`;
+}
+
+async function changeSlots(instance: Instance, changes: readonly SlotChange[]): Promise<void> {
+  if (changes.length === 0) return;
   // These statements wait for the disk, and the status queries must not wait behind them.
   await instance.withServer(CHANGE_MAX, async (session) => {
     for (const change of changes) {
       const { kind, slot } = change;
       await session.run(STATEMENTS[kind], kind === 'advance' ? [slot, lsnOf(change.to)] : [slot]);
-      if (kind === 'drop') agent.log(`dropped the replication slot ${slot}: ${change.why}`);
+      if (kind === 'drop')
+        instance.agent.log(`dropped the replication slot ${slot}: ${change.why}`);
     }
   });
-  return findings;
 }

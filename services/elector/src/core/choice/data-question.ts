@@ -1,5 +1,6 @@
 // Before a master is chosen, asks all runners how much data their services have. They answer while a dead master's
 // lease runs out, so this delays no failover. Clusters whose services never report their data are not asked.
+// The same question gives the leader a fresh status of a master that is about to be told to step down (M15).
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import type { Waiting } from '../facts/view.ts';
 import type { Roster, RosterEntry } from './roster.ts';
@@ -36,9 +37,14 @@ export class DataQuestion {
     const begins = near && !this.#near;
     this.#near = near;
     if (!near || (!begins && now < this.#askedAt + DATA_AGE_MAX)) return;
-    if (!this.#roster.all().some(reportsData)) return;
+    if (this.#roster.all().some(reportsData)) this.ask(now);
+  }
+
+  /** Asks a new question, and returns its number. */
+  ask(now: Instant): number {
     this.#asked += 1;
     this.#askedAt = now;
+    return this.number;
   }
 
   /** Returns the wait for the first candidate that has not answered, or undefined if no answer is awaited. */
@@ -62,6 +68,6 @@ export class DataQuestion {
 }
 
 /** Whether any service of the runner reports how much data it has. */
-function reportsData({ report }: RosterEntry): boolean {
+export function reportsData({ report }: RosterEntry): boolean {
   return report?.services.some(({ data }) => data !== undefined) === true;
 }

@@ -13,8 +13,9 @@ import type { Command, Input } from '../facts/input.ts';
 import type { LeaderState } from './leader-state.ts';
 import type { Mastership } from './mastership.ts';
 import { judgeCommand, judgeLoss, judgeRestart, type OrderVerdict } from './order-verdicts.ts';
+import { StepDownInquiry } from './step-down-inquiry.ts';
 
-/** The number of orders that may wait for a new leader's first commit. Further ones are refused. */
+/** The number of orders that may wait for a leader's first commit or a master's status. Further ones are refused. */
 export const ORDERS_MAX = 64;
 
 type Order = Omit<Extract<Input, { kind: 'command' }>, 'kind'>;
@@ -50,8 +51,10 @@ function markStandbysUnproven({ all }: LeaderState, now: Instant): void {
 /** Carries out administrators' orders, and tracks each until it is answered. */
 export class PendingOrders {
   readonly #outputs: Outputs;
-  /** Orders that wait for the leader's first commit. */
+  /** Orders that wait for the leader's first commit or for the inquiry, oldest first. */
   readonly #waiting: Order[] = [];
+  /** The question that was asked for the oldest order. */
+  #inquiry: StepDownInquiry | undefined;
   /** The IDs of orders that wait for their own commit. */
   readonly #uncommitted = new Set<number>();
 
@@ -59,26 +62,34 @@ export class PendingOrders {
     this.#outputs = outputs;
   }
 
-  /** Carries out an order, queues it until the leader's first commit, or refuses it. */
+  /** Carries out an order, queues it, or refuses it. */
   take(order: Order, leaderState: LeaderState | undefined, now: Instant): void {
     if (leaderState === undefined) {
       this.#refuse(order.id, 'NO_LEADER', 'this elector is not the leader');
-    } else if (leaderState.ready) {
-      this.#carryOut(order, leaderState, now);
     } else if (this.#waiting.length < ORDERS_MAX) {
       this.#waiting.push(order);
+      this.advance(leaderState, now);
     } else {
-      this.#refuse(
-        order.id,
-        'NO_LEADER',
-        'the leader is still taking over, and too many commands are waiting',
-      );
+      const delay = leaderState.ready
+        ? "is waiting for the master's status"
+        : 'is still taking over';
+      this.#refuse(order.id, 'NO_LEADER', `the leader ${delay}, and too many commands are waiting`);
     }
   }
 
-  /** Carries out the queued orders after the leader's first commit. */
-  open(leaderState: LeaderState, now: Instant): void {
-    for (const order of this.#waiting.splice(0)) this.#carryOut(order, leaderState, now);
+  /** Carries out the queued orders in the order of their arrival, until one has to wait. */
+  advance(leaderState: LeaderState, now: Instant): void {
+    while (leaderState.ready && !this.#inquiry?.isOpen(now)) {
+      const order = this.#waiting.shift();
+      if (order === undefined) return;
+      const hasAsked = this.#inquiry !== undefined;
+      this.#inquiry = undefined;
+      this.#carryOut(order, hasAsked, leaderState, now);
+    }
+  }
+
+  deadlines(): readonly Instant[] {
+    return this.#inquiry === undefined ? [] : [this.#inquiry.deadline];
   }
 
   /** Refuses all open orders at the end of the leadership. Those that were already proposed may still take effect. */
@@ -88,12 +99,14 @@ export class PendingOrders {
       `${reason}. The command may still take effect, but at most once`;
     for (const id of this.#uncommitted) this.#refuse(id, 'OUTCOME_UNKNOWN', lost);
     this.#uncommitted.clear();
+    this.#inquiry = undefined;
     for (const { id } of this.#waiting.splice(0)) {
       this.#refuse(id, 'NO_LEADER', `the leader lost its leadership: ${reason}`);
     }
   }
 
-  #carryOut(order: Order, leaderState: LeaderState, now: Instant): void {
+  /** Answers or proposes an order, or puts it back to wait for an inquiry. `hasAsked`: it has waited for one. */
+  #carryOut(order: Order, hasAsked: boolean, leaderState: LeaderState, now: Instant): void {
     const { id, command, group } = order;
     const named = group === undefined ? leaderState.main : leaderState.of(group);
     if (named === undefined) {
@@ -110,16 +123,27 @@ export class PendingOrders {
       this.#restartService(order, command, leaderState, now);
       return;
     }
-    const isOfService = command.kind === 'forget-service';
-    const isForAll = group === undefined && (isOfService || OF_HOSTS.has(command.kind));
+    const isForAll =
+      group === undefined && (command.kind === 'forget-service' || OF_HOSTS.has(command.kind));
     const judged = (isForAll ? leaderState.all : [named]).map((mastership) => {
       return { mastership, verdict: judge(command, group, mastership, leaderState, now) };
     });
     const accepted = judged.filter(({ verdict }) => verdict.kind !== 'refused');
-    const [refusal] = judged.flatMap(({ verdict }) => (verdict.kind === 'refused' ? verdict : []));
-    // A host need not be in every group, so one group that accepts an order about it is enough.
-    if ((accepted.length === 0 || isOfService) && refusal !== undefined) {
+    // A host need not be in every group. For any other reason, one group refuses the order for all.
+    const refusals = judged.flatMap(({ verdict }) => (verdict.kind === 'refused' ? verdict : []));
+    const refusal =
+      refusals.find(({ reason }) => reason !== 'RUNNER_UNKNOWN') ??
+      (accepted.length === 0 ? refusals[0] : undefined);
+    if (refusal !== undefined) {
       this.#refuse(id, refusal.reason, refusal.text);
+      return;
+    }
+    const toAsk = accepted.flatMap(({ mastership, verdict }) =>
+      verdict.kind === 'change' && verdict.needsStatus ? mastership : [],
+    );
+    if (toAsk.length > 0 && !hasAsked) {
+      this.#inquiry = new StepDownInquiry(toAsk, now);
+      this.#waiting.unshift(order);
       return;
     }
     const held = accepted.every(({ verdict }) => verdict.kind === 'holds');

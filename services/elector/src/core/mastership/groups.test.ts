@@ -1,5 +1,5 @@
 // Tests groups of services: each has its own master by the same rules, and all share one count of epochs and events.
-import { reportOf } from '@koi/lib/protocol/report.fixture';
+import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { charterOf as charterSeenBy } from '../choice/group-charter.ts';
 import { charterOf, type Driver, goOn, LED_AT, lead, optionsFor } from '../elector-core.fixture.ts';
@@ -101,6 +101,18 @@ test('an order is for one group, or for a host with all its groups', (t) => {
     reason: 'GROUP_UNKNOWN',
     text: 'there is no group named wep; known groups: web',
   });
+});
+
+test('M15: a host is stopped in no group if one of them refuses', (t) => {
+  const driver = ledWithGroup();
+  const now = LED_AT + 8_010;
+  const runner = driver.disk.charter?.groups?.[GROUP]?.master ?? '';
+  const loss = { name: 'keeps', result: 'warning', text: 'feed', prevents: 'step-down' } as const;
+  const services = [serviceReportOf('db', { state: 'promoted', checks: [loss] })];
+  const report = reportOf(now, { ...held(driver, runner, GROUP), services });
+  driver.step({ kind: 'report', ...sessionOf(runner, GROUP), group: GROUP, report }, now);
+  driver.order({ kind: 'stop', runner }, now);
+  t.like(driver.answered(), { kind: 'refuse', reason: 'RUNNER_IN_USE' });
 });
 
 test('a group that nobody reports any more is forgotten, and its epochs are not used again', (t) => {

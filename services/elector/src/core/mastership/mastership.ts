@@ -27,13 +27,13 @@ export class Mastership {
   /** Commits changes of the charter, with their reasons for the timeline. */
   readonly timeline: TimelineWriter;
   readonly selection: MasterSelection;
+  readonly question: DataQuestion;
   /** What the leader waits for before it can choose a master. */
   waiting: Waiting | undefined;
   readonly #dependencies: MastershipDependencies;
   readonly #watch: ChangeWatch;
   readonly #assignments: Assignments;
   readonly #publisher: BulletinPublisher;
-  readonly #question: DataQuestion;
   readonly #data: ReplicatedData;
 
   constructor(dependencies: MastershipDependencies) {
@@ -41,19 +41,19 @@ export class Mastership {
     this.replication = dependencies.replication;
     this.timeline = dependencies.timeline;
     this.#publisher = new BulletinPublisher(dependencies);
-    this.#question = new DataQuestion(dependencies.replication.term, dependencies.roster);
+    this.question = new DataQuestion(dependencies.replication.term, dependencies.roster);
     this.#data = new ReplicatedData(dependencies);
     this.#watch = new ChangeWatch(dependencies);
     this.#assignments = new Assignments(
       dependencies,
       this.#publisher,
-      this.#question,
+      this.question,
       this.#data.seal,
     );
     this.selection = new MasterSelection(dependencies, {
       assignments: this.#assignments,
       watch: this.#watch,
-      question: this.#question,
+      question: this.question,
       seal: this.#data.seal,
     });
   }
@@ -124,7 +124,7 @@ export class Mastership {
     this.#watch.update(now);
     // While a choice waits for its commit, there is nothing to choose.
     const isFree = !this.selection.isCommitting;
-    if (isFree) this.#question.update(this.selection.isChoiceNear(now), now);
+    if (isFree) this.question.update(this.selection.isChoiceNear(now), now);
     if (isFree) this.#data.update(now);
     const waiting = isFree ? this.selection.decide(now) : undefined;
     if (!this.selection.isCommitting) this.#data.review(now);
@@ -141,7 +141,7 @@ export class Mastership {
     return [
       ...this.selection.deadlines(),
       this.timeline.deadline,
-      this.#question.deadline,
+      this.question.deadline,
       ...this.#data.deadlines(),
       ...this.replication.draft.runners.map((name) => forgetAt(name, this.#dependencies)),
     ];

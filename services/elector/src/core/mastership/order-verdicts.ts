@@ -11,11 +11,16 @@ import { forgottenMembers, objectionToForgetting } from '../choice/forgotten-ser
 import { describeHeldDecline } from '../choice/held-decline.ts';
 import { recentFailureAge } from '../choice/preferences.ts';
 import { isCatchingUp, isOnlyMember } from '../choice/read-replicas.ts';
-import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
+import {
+  heardReport,
+  objectionToRestart,
+  restartOrder,
+  successorOf,
+} from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { serviceNames } from '../choice/service-restart.ts';
-import { lossOfStepDown } from '../choice/step-down-loss.ts';
+import { lossOfStepDown, mayHaveUnseenData } from '../choice/step-down-loss.ts';
 import { objectionTo } from '../choice/successor-objection.ts';
 import { hostToReturnTo } from '../choice/switchover-trial.ts';
 import {
@@ -40,6 +45,8 @@ export type OrderVerdict =
       readonly kind: 'change';
       readonly change: Partial<Charter>;
       readonly choice?: OrderChoice;
+      /** M15: whether the order has to be judged again after a new status of the master. */
+      readonly needsStatus?: boolean;
     } & EventNote)
   /** The result of the order is in place already. */
   | { readonly kind: 'holds'; readonly choice?: OrderChoice }
@@ -102,8 +109,9 @@ function change(
   subject: string,
   rule: OrderRule,
   text: string,
+  needsStatus = false,
 ): OrderVerdict {
-  return { kind: 'change', change: part, subject, rule, text };
+  return { kind: 'change', change: part, subject, rule, text, needsStatus };
 }
 
 function refused(reason: CommandRefusal, text: string): OrderVerdict {
@@ -175,7 +183,9 @@ function judgePromote(
   const text = `an administrator requested ${runner} as master${loss}`;
   const returnTo = forced ? undefined : hostToReturnTo(input);
   const wish = { target: runner, forced, returnTo, manual: false, inSync };
-  return change(wish, runner, 'promote', text);
+  // The master can decline any other switchover.
+  const needsStatus = forced && !isRescue && mayHaveUnseenData(charter.master, input);
+  return change(wish, runner, 'promote', text, needsStatus);
 }
 
 /**
@@ -242,6 +252,7 @@ function judgeDemote(input: RuleInput): OrderVerdict {
     charter.master ?? '',
     'demote',
     text,
+    mayHaveUnseenData(charter.master, input),
   );
 }
 
@@ -259,10 +270,15 @@ function judgeStop(runner: string, stops: boolean, input: RuleInput): OrderVerdi
   if (charter.stopped.includes(runner) === stops) return HOLDS;
   const loss = stops ? lossOfStepDown(runner, input) : undefined;
   if (loss !== undefined) return refused('RUNNER_IN_USE', loss);
+  const isAtRisk = stops && mayHaveUnseenData(runner, input);
+  // No status runs in maintenance, and another host would take over as soon as that ends.
+  if (isAtRisk && charter.maintenance && successorOf(input, []) !== undefined)
+    return inMaintenance(`stopping the master ${runner}`);
+  const needsStatus = isAtRisk && !charter.maintenance;
   const others = charter.stopped.filter((name) => name !== runner);
   const stopped = stops ? [...others, runner].sort() : others;
   const text = `an administrator ${stops ? 'stopped' : 'started'} ${runner}`;
-  return change({ stopped }, runner, stops ? 'stop' : 'start', text);
+  return change({ stopped }, runner, stops ? 'stop' : 'start', text, needsStatus);
 }
 
 /** Raises the counter of one runner, or of all. */

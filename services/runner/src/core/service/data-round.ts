@@ -1,5 +1,6 @@
-// Answers the leader's question how much data each host has now, which it asks before it chooses a master. Each service
-// that reports its data runs its status script again, and the report says when all have answered.
+// Answers the leader's question how much data each host has now, which it asks before it chooses a master, and before
+// it makes one step down (M15). Each service that reports its data runs its status script again, and the report says
+// when all have answered.
 import type { Service } from './service.ts';
 
 export class DataRound {
@@ -22,6 +23,11 @@ export class DataRound {
       this.#waiting.set(name, false);
     }
     this.#settle();
+  }
+
+  /** Whether the leader waits for a status of this service. */
+  awaits(service: string): boolean {
+    return this.#waiting.has(service);
   }
 
   /** Records that a service's status script has started. */

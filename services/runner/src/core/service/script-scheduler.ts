@@ -238,6 +238,8 @@ export class ScriptScheduler {
     );
     const isTimeSet = isAwaited || isTimeoutSet(action, service.definition, this.#options);
     const isHurried = this.#failedDatabase.hurries(service);
+    const mayStepDown =
+      action === 'status' && service.aim === 'promoted' && this.#data.awaits(service.name);
     const time = Math.min(
       timeout,
       reason === 'lost-lease' ? orders.timeLeft : NEVER,
@@ -254,6 +256,7 @@ export class ScriptScheduler {
         ...(action === 'status' && isWaitingPrimary(service, orders) && { state: 'master' }),
         time,
         ...(isHurried && { isHurried }),
+        ...(mayStepDown && { mayStepDown }),
         ...(action === 'failed' && orders.reason === 'lost-lease' && { isUrgent: true }),
         ...(isTimeSet && { isTimeSet }),
         promoted: service.promoted || isCleanup,

@@ -279,6 +279,22 @@ test("the amount of a service's data is reported, and updated when the leader as
   t.deepEqual(begun(trial.assign({ dataRound: 7 })), [], 'one question is answered once');
 });
 
+test("M15: only the status that answers the leader's question is told that the master may step down", (t) => {
+  const trial = Trial.master(WEB);
+  const runStatus = () => {
+    const { run, environment } = trial.script('web');
+    const end = { kind: 'exited', code: 90 } as const;
+    trial.feed({ kind: 'script-ended', run, end, reported: { data: '3.100' } });
+    return environment.mayStepDown;
+  };
+  trial.feed({ kind: 'status-wanted', service: 'web' });
+  t.is(runStatus(), undefined);
+  trial.promote(1, 1_600, { dataRound: 7 });
+  t.true(runStatus());
+  trial.feed({ kind: 'status-wanted', service: 'web' });
+  t.is(runStatus(), undefined);
+});
+
 test('what needs a restart is reported until a status no longer says so', (t) => {
   const trial = Trial.standby(WEB);
   const tell = (pendingRestart?: string) => {

@@ -73,6 +73,7 @@ export async function assignmentOf(
         ? Reason.UNSPECIFIED
         : takedownReason.fromWord(text('KOI_REASON'), 'KOI_REASON'),
     successor: text('KOI_SUCCESSOR'),
+    mayStepDown: text('KOI_MAY_STEP_DOWN') === '1',
     timeLimit: durationToWire(Number(text('KOI_TIME') || DEFAULT_TIME)),
     timeFixed: text('KOI_TIME_SET') === '1',
     value: text('KOI_VALUE'),
