@@ -230,6 +230,8 @@ here('R2: a standby with an empty directory gets no switchover before its new co
 
 here('K2: a bad deployment gives DOWN and an alert, and the database continues', async (t) => {
   t.timeout(600_000);
+  // M19: a failure just after the last test's switchover would move the role back.
+  await desk.guests.until('the switchover is final', ({ returnTo }) => returnTo === '');
   const master = desk.host(await desk.untilReady());
   const server = await master.type('pidof mariadbd');
   await desk.host(DESK).type(': >messages');
