@@ -53,8 +53,19 @@ for (const { name, create, drop, refusal } of KINDS) {
   });
 }
 
-test('without such data, the master is stopped', async (t) => {
-  const { master } = await untilNothingIsKnown();
+test('in maintenance, the master is not stopped', async (t) => {
+  const { master } = await cluster.untilSettled();
+  t.like(await give(['maintenance', 'on', '--wait']), { exit: 0 });
+  const { err } = await give(['stop', master]);
+  await give(['maintenance', 'off', '--wait']);
+  t.regex(err, /cannot see whether \w+ would lose data/);
+});
+
+test('the master is stopped as soon as such data are gone', async (t) => {
+  const { master } = await cluster.untilSettled();
+  for (const { create } of KINDS) cluster.servers.ask(master, create);
+  t.not((await give(['stop', master])).exit, 0);
+  for (const { drop } of KINDS) cluster.servers.ask(master, drop);
   const start = performance.now();
   t.like(await give(['stop', master]), { exit: 0 });
   t.log(`the order took ${Math.round(performance.now() - start)} ms`);

@@ -191,8 +191,8 @@ class Fake {
       setMaintenance: ({ on }) => this.#take(`maintenance ${on}`),
       startRunner: ({ runner, ungrouped }) =>
         this.#take(`start ${runner}${ungrouped ? ' ungrouped' : ''}`),
-      stopRunner: ({ runner, ungrouped }) =>
-        this.#take(`stop ${runner}${ungrouped ? ' ungrouped' : ''}`),
+      stopRunner: ({ runner, ungrouped, force }) =>
+        this.#take(`stop ${runner}${ungrouped ? ' ungrouped' : ''}${force ? ' force' : ''}`),
       restartRunners: ({ runners }) => this.#take(['restart', ...runners].join(' ')),
       restartService: async ({ service, runner }) => ({
         ...(await this.#take(`restart-service ${service} ${runner}`.trim())),

@@ -190,6 +190,7 @@ const CHANGES: readonly (readonly [args: string, command: string, out: string])[
   ['start b', 'start b', 'starting b (revision 12)'],
   ['stop b', 'stop b', 'stopping b (revision 12)'],
   ['start b --ungrouped', 'start b ungrouped', 'starting b (revision 12)'],
+  ['stop b --force', 'stop b force', 'stopping b (revision 12)'],
   ['stop b --ungrouped', 'stop b ungrouped', 'stopping b (revision 12)'],
   ['forget b', 'forget b', 'forgetting b (revision 12)'],
   ['forget-service db', 'forget-service db', 'forgetting the service db (revision 12)'],

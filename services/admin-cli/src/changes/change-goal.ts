@@ -8,7 +8,7 @@ import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { outageOf, staysDown } from '@koi/lib/protocol/service-outage';
 import { type Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import type { Answer, Question, Request } from '../electors/ask-elector.ts';
-import { waitingOf } from '../render/cluster-page.ts';
+import { clusterOf, waitingOf } from '../render/cluster-page.ts';
 
 /** An API call that changes the cluster, with its request. */
 type ChangeCall = {
@@ -170,8 +170,11 @@ export function setMaintenanceChange(wish: string): ClusterChange {
 
 /** Describes the change that starts the services of a stopped runner. It is complete when they run. */
 export function startChange(runner: string, { ungrouped = false } = {}): ClusterChange {
-  const goal = (now: Cluster) =>
-    isStarted(now, runner) ? `${runner} is running${outagesOn(runnerOf(now, runner))}` : undefined;
+  const goal = (now: Cluster) => {
+    const groups = groupsWith(runner, now, ungrouped).map((name) => clusterOf(now, name));
+    const isComplete = [now, ...groups].every((one) => isStarted(one, runner));
+    return isComplete ? `${runner} is running${outagesOn(runnerOf(now, runner))}` : undefined;
+  };
   return {
     call: 'startRunner',
     request: { runner, ungrouped },
@@ -185,16 +188,41 @@ export function startChange(runner: string, { ungrouped = false } = {}): Cluster
  * Describes the change that stops a runner's services. It is complete when they are down and, if the runner was master
  * and another one can be, that one has taken over.
  */
-export function stopChange(runner: string, { ungrouped = false } = {}): ClusterChange {
+export function stopChange(
+  runner: string,
+  { ungrouped = false, force = false } = {},
+): ClusterChange {
   const goal = (now: Cluster, before: Cluster) => {
-    const found = runnerOf(now, runner);
-    if (found?.stopped === false) throw refused(`another command has started ${runner}`);
-    if (found !== undefined && !isDown(found)) return undefined;
-    const followed = before.master === runner && successorsOf(now, runner).length > 0;
-    if (followed && settledMaster(now) === undefined) return undefined;
+    const isComplete =
+      isStopped(runner, now, before) &&
+      groupsWith(runner, now, ungrouped).every((name) =>
+        isStopped(runner, clusterOf(now, name), clusterOf(before, name)),
+      );
+    if (!isComplete) return undefined;
     return `${runner} is stopped, ${now.master || 'nobody'} is master${outagesOn(runnerOf(now, now.master))}`;
   };
-  return { call: 'stopRunner', request: { runner, ungrouped }, title: `stopping ${runner}`, goal };
+  const request = { runner, ungrouped, force };
+  return { call: 'stopRunner', request, title: `stopping ${runner}`, goal };
+}
+
+/** Whether the runner is down in one group, and its role has passed on if it can. Throws if it was started again. */
+function isStopped(runner: string, now: Cluster, before: Cluster): boolean {
+  const found = runnerOf(now, runner);
+  if (found?.stopped === false) throw refused(`another command has started ${runner}`);
+  if (found !== undefined && !isDown(found)) return false;
+  // The leader is about to record that it has stepped down.
+  if (now.master === runner && found?.state === RunnerState.STOPPED && !found.promoted)
+    return false;
+  const followed = before.master === runner && successorsOf(now, runner).length > 0;
+  return !followed || settledMaster(now) !== undefined;
+}
+
+/** The further groups that an order for this host concerns: those in which it is heard, unless `ungrouped`. */
+function groupsWith(runner: string, now: Cluster, ungrouped: boolean): readonly string[] {
+  const names = ungrouped ? [] : now.groups.map(({ name }) => name);
+  return names.filter((group) =>
+    connected(clusterOf(now, group)).some(({ name }) => name === runner),
+  );
 }
 
 /**

@@ -267,6 +267,7 @@ Exit codes: 0 every standby has passed, 1 one has failed or was not tried.`)
     .description("demote and stop a runner's services, and keep them stopped until you run `start`")
     .option(...ONE_GROUP)
     .option(...UNGROUPED)
+    .option('--force', "stop a database's master even in maintenance mode")
     .examples('stop b')
     .changes(change.stopChange);
   program

@@ -12,7 +12,10 @@ type OrderOfKind<Kind extends string, Fields = unknown> = Readonly<
 export type Order =
   | OrderOfKind<'maintenance', { isOn: boolean; returnsAtOnce?: boolean }>
   | OrderOfKind<'start-services', { name: string; ungrouped?: boolean }>
-  | OrderOfKind<'stop-services', { name: string; ungrouped?: boolean; returnsAtOnce?: boolean }>
+  | OrderOfKind<
+      'stop-services',
+      { name: string; ungrouped?: boolean; force?: boolean; returnsAtOnce?: boolean }
+    >
   | OrderOfKind<'reconfigure', { name: string }>
   | OrderOfKind<'reconfigure-all'>
   /** Lets the services that have failed try again at once. */
@@ -49,10 +52,11 @@ const WORDS: { readonly [Kind in Order['kind']]: (order: Order & { kind: Kind })
     ...wait(returnsAtOnce),
   ],
   'start-services': ({ name, ungrouped }) => ['start', name, ...scope(ungrouped)],
-  'stop-services': ({ name, ungrouped, returnsAtOnce }) => [
+  'stop-services': ({ name, ungrouped, force, returnsAtOnce }) => [
     'stop',
     name,
     ...scope(ungrouped),
+    ...(force ? ['--force'] : []),
     ...wait(returnsAtOnce),
   ],
   reconfigure: ({ name }) => ['reconfigure', name],

@@ -29,18 +29,11 @@ async function stopsAndStartsFor(service: string): Promise<readonly string[]> {
 
 test('an adoption leaves the services of other groups alone', async (t) => {
   t.deepEqual(await stopsAndStartsFor('db'), [
-    'koi-admin stop a --ungrouped',
+    'koi-admin stop a --ungrouped --force',
     'koi-admin start a --ungrouped',
   ]);
   t.deepEqual(await stopsAndStartsFor('wiki-db'), [
-    'koi-admin stop a --group wiki',
+    'koi-admin stop a --force --group wiki',
     'koi-admin start a --group wiki',
   ]);
-});
-
-test('an adoption stops the master last', (t) => {
-  const group = groupWith('db', { ...CLUSTER, master: 'a' });
-  const database = { service: 'db', names: ['a', 'b', 'c'], group };
-  const [stop] = adoptionSteps(database, { primary: 'a', moves: {}, version: 18 }, '7001');
-  t.like(stop, { kind: 'stop-services', names: ['b', 'c', 'a'] });
 });

@@ -10,7 +10,7 @@ import { type AdoptionWork, type Step, untilReady } from './upgrade-steps.ts';
  * cluster's identifier for the database.
  */
 export function adoptionSteps(
-  { service, names, group: { group, ungrouped, master } }: Database,
+  { service, names, group: { group, ungrouped } }: Database,
   { primary, moves, version }: Pick<Upgrade, 'primary' | 'moves' | 'version'>,
   identity: string,
 ): readonly Step[] {
@@ -18,8 +18,7 @@ export function adoptionSteps(
     {
       kind: 'stop-services',
       title: `stops the services on ${names.join(', ')}`,
-      // In maintenance, koi refuses to stop a master while another host could take over.
-      names: names.toSorted((a, b) => Number(a === master) - Number(b === master)),
+      names,
       group,
       ungrouped,
     },
@@ -78,7 +77,14 @@ export async function adoptData(
   if (work.kind === 'stop-services') {
     // In this order no standby with the old data is promoted.
     for (const name of names)
-      await hosts.order({ kind: 'stop-services', name, group, ungrouped, returnsAtOnce: true });
+      await hosts.order({
+        kind: 'stop-services',
+        name,
+        group,
+        ungrouped,
+        force: true,
+        returnsAtOnce: true,
+      });
     await hosts.order({ kind: 'maintenance', isOn: false, returnsAtOnce: true });
     await hosts.order({ kind: 'demote', returnsAtOnce: true, group });
     return [];

@@ -17,6 +17,11 @@ export function mayHaveUnseenData(host: string | undefined, input: RuleInput): b
   return entry !== undefined && reportsData(entry);
 }
 
+/** Whether `host` is such a master, and can be asked for a new status. None runs in maintenance. */
+export function mayAskMaster(host: string | undefined, input: RuleInput): boolean {
+  return !input.charter.maintenance && mayHaveUnseenData(host, input);
+}
+
 function servingMaster(host: string | undefined, { charter, roster, now }: RuleInput) {
   const entry = roster.get(host);
   const serves = roster.heard(entry, now) && entry.report.state === 'master';

@@ -25,7 +25,7 @@ export type Command =
   | { readonly kind: 'elect' }
   | { readonly kind: 'maintenance'; readonly on: boolean }
   | { readonly kind: 'start'; readonly runner: string }
-  | { readonly kind: 'stop'; readonly runner: string }
+  | { readonly kind: 'stop'; readonly runner: string; readonly force?: boolean }
   /** Without runners: all whose services run. */
   | { readonly kind: 'restart'; readonly runners: readonly string[] }
   | { readonly kind: 'cancel-restart' }

@@ -128,6 +128,14 @@ export class PendingOrders {
     const judged = (isForAll ? leaderState.all : [named]).map((mastership) => {
       return { mastership, verdict: judge(command, group, mastership, leaderState, now) };
     });
+    const toAsk = judged.flatMap(({ mastership, verdict }) =>
+      'needsStatus' in verdict && verdict.needsStatus ? mastership : [],
+    );
+    if (toAsk.length > 0 && !hasAsked) {
+      this.#inquiry = new StepDownInquiry(toAsk, now);
+      this.#waiting.unshift(order);
+      return;
+    }
     const accepted = judged.filter(({ verdict }) => verdict.kind !== 'refused');
     // A host need not be in every group. For any other reason, one group refuses the order for all.
     const refusals = judged.flatMap(({ verdict }) => (verdict.kind === 'refused' ? verdict : []));
@@ -136,14 +144,6 @@ export class PendingOrders {
       (accepted.length === 0 ? refusals[0] : undefined);
     if (refusal !== undefined) {
       this.#refuse(id, refusal.reason, refusal.text);
-      return;
-    }
-    const toAsk = accepted.flatMap(({ mastership, verdict }) =>
-      verdict.kind === 'change' && verdict.needsStatus ? mastership : [],
-    );
-    if (toAsk.length > 0 && !hasAsked) {
-      this.#inquiry = new StepDownInquiry(toAsk, now);
-      this.#waiting.unshift(order);
       return;
     }
     const held = accepted.every(({ verdict }) => verdict.kind === 'holds');

@@ -11,16 +11,11 @@ import { forgottenMembers, objectionToForgetting } from '../choice/forgotten-ser
 import { describeHeldDecline } from '../choice/held-decline.ts';
 import { recentFailureAge } from '../choice/preferences.ts';
 import { isCatchingUp, isOnlyMember } from '../choice/read-replicas.ts';
-import {
-  heardReport,
-  objectionToRestart,
-  restartOrder,
-  successorOf,
-} from '../choice/restart-rules.ts';
+import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
 import { serviceNames } from '../choice/service-restart.ts';
-import { lossOfStepDown, mayHaveUnseenData } from '../choice/step-down-loss.ts';
+import { lossOfStepDown, mayAskMaster, mayHaveUnseenData } from '../choice/step-down-loss.ts';
 import { objectionTo } from '../choice/successor-objection.ts';
 import { hostToReturnTo } from '../choice/switchover-trial.ts';
 import {
@@ -45,14 +40,22 @@ export type OrderVerdict =
       readonly kind: 'change';
       readonly change: Partial<Charter>;
       readonly choice?: OrderChoice;
-      /** M15: whether the order has to be judged again after a new status of the master. */
-      readonly needsStatus?: boolean;
-    } & EventNote)
+    } & EventNote &
+      Provisional)
   /** The result of the order is in place already. */
   | { readonly kind: 'holds'; readonly choice?: OrderChoice }
   | { readonly kind: 'confirm-down'; readonly runner: string }
   | { readonly kind: 'cancel-restart'; readonly restart: Restart }
-  | { readonly kind: 'refused'; readonly reason: CommandRefusal; readonly text: string };
+  | ({
+      readonly kind: 'refused';
+      readonly reason: CommandRefusal;
+      readonly text: string;
+    } & Provisional);
+
+interface Provisional {
+  /** M15: whether the order has to be judged again after a new status of the master. */
+  readonly needsStatus?: boolean;
+}
 
 const HOLDS: OrderVerdict = { kind: 'holds' };
 
@@ -83,8 +86,9 @@ export function judgeCommand(
     case 'maintenance':
       return judgeMaintenance(command.on, charter);
     case 'start':
+      return judgeStart(command.runner, charter);
     case 'stop':
-      return judgeStop(command.runner, command.kind === 'stop', input);
+      return judgeStop(command.runner, command.force === true, input);
     case 'recover': {
       const recovery = incrementCounters(charter.recovery, command.runner, charter);
       const text = `an administrator recovered ${command.runner ?? 'all runners'}: failures are cleared`;
@@ -116,6 +120,12 @@ function change(
 
 function refused(reason: CommandRefusal, text: string): OrderVerdict {
   return { kind: 'refused', reason, text };
+}
+
+/** M15: refuses an order that would destroy data. The administrator may just have removed them. */
+function refusedForLoss(text: string, input: RuleInput): OrderVerdict {
+  const needsStatus = mayAskMaster(input.charter.master, input);
+  return { kind: 'refused', reason: 'RUNNER_IN_USE', text, needsStatus };
 }
 
 function inMaintenance(what: string): OrderVerdict {
@@ -164,7 +174,7 @@ function judgePromote(
   const isRescue =
     forced && checksAgainst('serving', heardReport(charter.master, input)).length > 0;
   const destroyed = isRescue ? undefined : lossOfStepDown(charter.master, input);
-  if (destroyed !== undefined) return refused('RUNNER_IN_USE', destroyed);
+  if (destroyed !== undefined) return refusedForLoss(destroyed, input);
   // Otherwise `force` overrides only the next two objections: at worst, the runner fails again or serves badly.
   const { promotionHold } = input.options;
   const ago = recentFailureAge(roster.get(runner)?.report, promotionHold);
@@ -184,7 +194,7 @@ function judgePromote(
   const returnTo = forced ? undefined : hostToReturnTo(input);
   const wish = { target: runner, forced, returnTo, manual: false, inSync };
   // The master can decline any other switchover.
-  const needsStatus = forced && !isRescue && mayHaveUnseenData(charter.master, input);
+  const needsStatus = forced && !isRescue && mayAskMaster(charter.master, input);
   return change(wish, runner, 'promote', text, needsStatus);
 }
 
@@ -244,7 +254,7 @@ function judgeDemote(input: RuleInput): OrderVerdict {
   if (charter.maintenance) return inMaintenance('demoting the master');
   if (charter.manual) return HOLDS;
   const loss = lossOfStepDown(charter.master, input);
-  if (loss !== undefined) return refused('RUNNER_IN_USE', loss);
+  if (loss !== undefined) return refusedForLoss(loss, input);
   const text =
     'an administrator demoted the master: no new master is elected until an administrator asks for one';
   return change(
@@ -252,7 +262,7 @@ function judgeDemote(input: RuleInput): OrderVerdict {
     charter.master ?? '',
     'demote',
     text,
-    mayHaveUnseenData(charter.master, input),
+    mayAskMaster(charter.master, input),
   );
 }
 
@@ -265,20 +275,24 @@ function judgeMaintenance(on: boolean, charter: Charter): OrderVerdict {
   return change({ maintenance: on, maintenanceChange }, '', 'maintenance', text);
 }
 
-function judgeStop(runner: string, stops: boolean, input: RuleInput): OrderVerdict {
+function judgeStop(runner: string, force: boolean, input: RuleInput): OrderVerdict {
   const { charter } = input;
-  if (charter.stopped.includes(runner) === stops) return HOLDS;
-  const loss = stops ? lossOfStepDown(runner, input) : undefined;
-  if (loss !== undefined) return refused('RUNNER_IN_USE', loss);
-  const isAtRisk = stops && mayHaveUnseenData(runner, input);
-  // No status runs in maintenance, and another host would take over as soon as that ends.
-  if (isAtRisk && charter.maintenance && successorOf(input, []) !== undefined)
-    return inMaintenance(`stopping the master ${runner}`);
-  const needsStatus = isAtRisk && !charter.maintenance;
-  const others = charter.stopped.filter((name) => name !== runner);
-  const stopped = stops ? [...others, runner].sort() : others;
-  const text = `an administrator ${stops ? 'stopped' : 'started'} ${runner}`;
-  return change({ stopped }, runner, stops ? 'stop' : 'start', text, needsStatus);
+  if (charter.stopped.includes(runner)) return HOLDS;
+  const loss = lossOfStepDown(runner, input);
+  if (loss !== undefined) return refusedForLoss(loss, input);
+  if (charter.maintenance && !force && mayHaveUnseenData(runner, input)) {
+    const cause = `the cluster is in maintenance, so koi cannot see whether ${runner} would lose data by stepping down`;
+    return refused('MAINTENANCE', `${cause}: turn maintenance off first, or add --force`);
+  }
+  const stopped = [...charter.stopped, runner].sort();
+  const text = `an administrator stopped ${runner}`;
+  return change({ stopped }, runner, 'stop', text, mayAskMaster(runner, input));
+}
+
+function judgeStart(runner: string, { stopped }: Charter): OrderVerdict {
+  if (!stopped.includes(runner)) return HOLDS;
+  const others = stopped.filter((name) => name !== runner);
+  return change({ stopped: others }, runner, 'start', `an administrator started ${runner}`);
 }
 
 /** Raises the counter of one runner, or of all. */

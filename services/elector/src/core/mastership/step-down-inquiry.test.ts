@@ -114,12 +114,23 @@ test('M15: an order that waits is refused if the leadership ends', (t) => {
   t.deepEqual(driver.disk.charter?.stopped, []);
 });
 
-test('M15: in maintenance, a master with data is stopped only if no other host would take over', (t) => {
-  const maintenance = { maintenance: true, maintenanceChange: 1 };
-  const driver = serving(maintenance);
-  driver.order(STOP, AT + 1);
-  t.like(driver.answered(), { kind: 'refuse', reason: 'MAINTENANCE' });
-  const alone = serving({ ...maintenance, stopped: ['s'] });
-  alone.order(STOP, AT + 1);
-  t.true(isProposed(alone));
+test('M15: in maintenance, a master with data is stopped only by force, and a standby as usual', (t) => {
+  const give = (command: Command) => {
+    const driver = serving({ maintenance: true, maintenanceChange: 1 });
+    driver.order(command, AT + 1);
+    return driver;
+  };
+  t.like(give(STOP).answered(), { kind: 'refuse', reason: 'MAINTENANCE' });
+  t.true(isProposed(give({ ...STOP, force: true })));
+  t.true(isProposed(give({ kind: 'stop', runner: 's' })));
 });
+
+for (const command of [STOP, { kind: 'promote', runner: 's' }, { kind: 'demote' }] as const) {
+  test(`M15: ${command.kind} is not refused for data that have just been removed`, (t) => {
+    const driver = serving({}, masterWith(LOSS));
+    const dataRound = ask(driver, command);
+    t.is(driver.answered(), undefined);
+    driver.report('r', reportOf(AT + 2, { ...masterWith(), dataRound }), AT + 2);
+    t.true(isProposed(driver));
+  });
+}

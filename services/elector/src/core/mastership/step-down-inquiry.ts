@@ -1,7 +1,8 @@
 // M15: a master cannot decline a demotion, a stop or a forced switchover. So before the leader accepts such an order,
-// it asks for a new status, which shows what the step-down would destroy by now.
+// it asks for a new status, which shows what the step-down would destroy by now. It asks before it refuses an
+// order for such data, too.
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { mayHaveUnseenData } from '../choice/step-down-loss.ts';
+import { mayAskMaster } from '../choice/step-down-loss.ts';
 import type { Mastership } from './mastership.ts';
 
 /** The longest wait. An administrator must be able to take the role from a master whose status hangs. */
@@ -26,7 +27,7 @@ export class StepDownInquiry {
       const input = mastership.selection.ruleInput(now);
       const { master } = input.charter;
       const answered = input.roster.get(master)?.report?.dataRound ?? 0;
-      return answered < number && mayHaveUnseenData(master, input);
+      return answered < number && mayAskMaster(master, input);
     });
   }
 }

@@ -137,7 +137,9 @@ export function createAdminService(
     electMaster: order('electMaster', () => ({ kind: 'elect' })),
     setMaintenance: order('setMaintenance', ({ on }) => ({ kind: 'maintenance', on })),
     startRunner: order('startRunner', ({ runner }) => ({ kind: 'start', runner: named(runner) })),
-    stopRunner: order('stopRunner', ({ runner }) => ({ kind: 'stop', runner: named(runner) })),
+    stopRunner: order('stopRunner', ({ runner, force }) => {
+      return { kind: 'stop', runner: named(runner), force };
+    }),
     restartRunners: order('restartRunners', ({ runners }) => {
       return { kind: 'restart', runners: boundedList(runners, NAMES_MAX, 'runners').map(named) };
     }),
