@@ -19,11 +19,17 @@ test.afterEach.always('one master at a time', (t) => {
 });
 
 /** Makes a runner master that is on the leader's host, or on another one. */
-async function placeMaster(leads: boolean): Promise<{ master: string; epoch: bigint }> {
+async function placeMaster(leads: boolean, tries = 3): Promise<{ master: string; epoch: bigint }> {
   const { leader } = await cluster.untilSettled();
   const master = leads ? leader : (cluster.others(leader)[0] ?? '');
-  await cluster.admin.of(leader).promoteRunner({ runner: master });
-  return cluster.untilSettled(master);
+  const { revision } = await cluster.admin.of(leader).promoteRunner({ runner: master });
+  await cluster.until(
+    'the order is done',
+    (view) => view.revision >= revision && view.target === '',
+  );
+  // A machine that stands still for a second moves the role again.
+  const hasMoved = (await cluster.untilSettled()).master !== master;
+  return hasMoved && tries > 1 ? placeMaster(leads, tries - 1) : cluster.untilSettled(master);
 }
 
 test.serial('the leader shows the build of each daemon, but not of a dead one', async (t) => {
