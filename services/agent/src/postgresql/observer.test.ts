@@ -200,6 +200,17 @@ test('a passfile that cannot be reached fails its check, and not the look', asyn
   t.regex(complaintsIn(snapshot), /^passfile failed: postgres cannot read /m);
 });
 
+test('a primary whose slots cannot be read must not step down', async (t, version) => {
+  const { instance, observer } = await recordedHost(t, { version, name: 'healthy' }, A);
+  const { facts } = await observer.observe(timeout, true);
+  instance.local.ask = () => Promise.reject(new Error('too slow'));
+  const probes = new PostgresProbes(instance);
+  await probes.refresh(facts, [], []);
+  await probes.searchAgain([], 5_000);
+  const check = probes.checks.find(({ prevents }) => prevents === 'step-down');
+  t.regex(check?.text ?? '', /^koi cannot look for logical slots: too slow/);
+});
+
 test('a promotion by hand shows where the data have left the history', async (t, version) => {
   const { data, server } = await observe(t, { version, name: 'promoted by hand' }, B);
   t.is(server.kind, 'primary');

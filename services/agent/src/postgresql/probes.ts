@@ -4,7 +4,7 @@
 
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { type Check, checkOf, type Probes } from '../core/facts/check.ts';
+import type { Check, Probes } from '../core/facts/check.ts';
 import { probeDisks } from '../io/disk-probe.ts';
 import { mayAccess, writtenAt } from '../io/owned-files.ts';
 import { Refusal, RepeatedProbe, Withheld } from '../io/repeated-probe.ts';
@@ -28,7 +28,7 @@ import {
 } from './server/questions.ts';
 import { codeOf, LACKS_RIGHT, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
 import { UnloggedTables } from './server/unlogged-tables.ts';
-import { cannotKeepWal, keepWal, type SlotFindings } from './steps/keep-wal.ts';
+import { keepWal, type SlotFindings, unseenSlotChecks } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
 /** The shortest pause between two searches for unlogged tables. */
@@ -121,12 +121,12 @@ export class PostgresProbes {
   /** How this server differs from the primary, and the warnings about its slots and addresses. */
   get checks(): readonly Check[] {
     const { value, result } = this.#slots;
-    const why = result?.failure && cannotKeepWal(result.failure.why);
-    const found = (value?.checks ?? []).filter(({ name }) => !why || name !== 'replication-slots');
+    const isPrimary = this.#facts.serverStatus?.isStandby === false;
+    const unseen =
+      result?.failure && unseenSlotChecks(this.#instance, isPrimary, result.failure.why);
     return [
       ...this.#comparison.checks,
-      ...(why ? [checkOf('replication-slots', 'warning', why, now())] : []),
-      ...found,
+      ...(unseen ?? value?.checks ?? []),
       ...this.#instance.listening.report.checks,
     ];
   }

@@ -3,6 +3,7 @@
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { type Check, checkOf } from '../../core/facts/check.ts';
+import { howToAccept } from '../../core/rules/accepted-losses.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { inSyncOf } from '../../core/stored/stored-value.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
@@ -109,7 +110,19 @@ export async function keepWal(
   return { checks, lacking: hostsLacking(following, heard.copies) };
 }
 
-export function cannotKeepWal(why: string): string {
+/** Returns the checks for a `keepWal` that has failed or hangs. A primary may then have slots that koi has not seen. */
+export function unseenSlotChecks(
+  { settings }: Instance,
+  isPrimary: boolean,
+  why: string,
+): readonly Check[] {
+  const upkeep = checkOf('replication-slots', 'warning', cannotKeepWal(why), now());
+  if (!isPrimary || settings.mayLose.includes('logical-slots')) return [upkeep];
+  const text = `koi cannot look for logical slots: ${why}. Correct that, ${howToAccept('logical-slots')}`;
+  return [upkeep, checkOf('keeps-logical-slots', 'warning', text, now(), 'step-down')];
+}
+
+function cannotKeepWal(why: string): string {
   return `koi cannot keep WAL for the other hosts: ${why}`;
 }
 

@@ -122,7 +122,7 @@ function refused(reason: CommandRefusal, text: string): OrderVerdict {
   return { kind: 'refused', reason, text };
 }
 
-/** M15: refuses an order that would destroy data. The administrator may just have removed them. */
+/** M15: refuses an order that would destroy data, unless a new status shows that the data are gone. */
 function refusedForLoss(text: string, input: RuleInput): OrderVerdict {
   const needsStatus = mayAskMaster(input.charter.master, input);
   return { kind: 'refused', reason: 'RUNNER_IN_USE', text, needsStatus };

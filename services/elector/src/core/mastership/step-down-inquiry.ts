@@ -1,6 +1,6 @@
 // M15: a master cannot decline a demotion, a stop or a forced switchover. So before the leader accepts such an order,
-// it asks for a new status, which shows what the step-down would destroy by now. It asks before it refuses an
-// order for such data, too.
+// it asks for a new status, which shows what the step-down would destroy now. It also asks before it refuses an order
+// because of such data, which the administrator may have just removed.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { mayAskMaster } from '../choice/step-down-loss.ts';
 import type { Mastership } from './mastership.ts';
