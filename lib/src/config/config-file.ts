@@ -10,6 +10,7 @@ import { checkConfig } from './config-check.ts';
 import { ConfigError, problemWith } from './config-error.ts';
 import { ConfigSource } from './config-source.ts';
 import { nearest } from './config-value.ts';
+import { CONFIG_BYTES_MAX } from './yaml-parser.ts';
 
 export interface LoadOptions {
   /** The daemon that will run with it. An elector must find its host in the elector list. */
@@ -17,9 +18,6 @@ export interface LoadOptions {
   /** Accepts only regular files. A pipe may never end, and a running daemon must not wait for it. */
   readonly regularFileOnly?: boolean;
 }
-
-/** Size of a configuration file; a larger one is refused. */
-export const CONFIG_BYTES_MAX = 256 * 1024;
 
 /** Reads and checks a file without blocking. Rejects with a `ConfigError` that lists the problems. */
 export async function loadConfig(file: string, options: LoadOptions = {}): Promise<Config> {

@@ -6,15 +6,13 @@ import {
   isNode,
   isScalar,
   isSeq,
-  Lexer,
   LineCounter,
   type Node,
-  parseDocument,
   visit,
   type YAMLError,
 } from 'yaml';
-import { messageOf } from '../base/caught-error.ts';
-import { ConfigError, type ConfigProblem, problemWith } from './config-error.ts';
+import { ConfigError, type ConfigProblem } from './config-error.ts';
+import { contentOf, parseYaml } from './yaml-parser.ts';
 
 /** Keys and list positions from the root to a value. */
 export type KeyPath = readonly (string | number)[];
@@ -36,28 +34,6 @@ const TYPOGRAPHIC = /^[\u2018-\u201f\u00ab\u00bb]/;
 /** Matches a Markdown code fence, which is easily copied from a web page along with the YAML. */
 const MARKDOWN_FENCE = /^ {0,3}(`{3,}|~{3,})[\w ]*$/m;
 
-/**
- * Words, spaces, signs and line ends in a YAML file: about 800 settings. The daemons parse on the thread that renews
- * the lease, and the time grows with the square of the keys and aliases.
- */
-export const YAML_TOKENS_MAX = 6_000;
-
-/** Aliases in a YAML file. */
-export const YAML_ALIASES_MAX = 32;
-
-/** Returns why a text would take too long to parse, or undefined if it is within the limits. Stops at the limit. */
-function excessIn(text: string): string | undefined {
-  let [tokens, aliases] = [0, 0];
-  for (const token of new Lexer().lex(text)) {
-    tokens += 1;
-    if (token.startsWith('*')) aliases += 1;
-    if (aliases > YAML_ALIASES_MAX) return `it has more than ${YAML_ALIASES_MAX} aliases`;
-    if (tokens > YAML_TOKENS_MAX)
-      return `it has more than ${YAML_TOKENS_MAX} YAML tokens, which is enough for 800 settings`;
-  }
-  return undefined;
-}
-
 /** A parsed file that knows the place of each key. */
 export class ConfigSource {
   readonly file: string;
@@ -70,10 +46,7 @@ export class ConfigSource {
   constructor(written: string, file: string) {
     const text = written.replaceAll(/\r\n?/g, '\n');
     this.file = file;
-    const excess = excessIn(text);
-    if (excess !== undefined)
-      throw new ConfigError([problemWith(file, `is too large: ${excess}. Is it the right file?`)]);
-    this.#document = parseDocument(text, {
+    this.#document = parseYaml(text, file, {
       schema: 'failsafe',
       customTags: ['null'],
       stringKeys: true,
@@ -84,11 +57,7 @@ export class ConfigSource {
     const [error] = this.#document.errors;
     const problem = this.#trapIn(text) ?? (error && this.#problemOf(error, text));
     if (problem !== undefined) throw new ConfigError([problem]);
-    try {
-      this.content = this.#document.toJS();
-    } catch (aliasError) {
-      throw new ConfigError([problemWith(file, `cannot be read: ${messageOf(aliasError)}`)]);
-    }
+    this.content = contentOf(this.#document, file);
   }
 
   has(path: KeyPath): boolean {

@@ -6,6 +6,7 @@ import { fromJsonString } from '@bufbuild/protobuf';
 import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import { groupOfFolder } from '@koi/lib/base/group-name';
 import type { Config } from '@koi/lib/config/config';
+import { contentIfValid } from '@koi/lib/config/yaml-parser';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import type { AgentFacts, Catalog, Inventory, Written } from '@koi/lib/services/host-inventory';
 import { digestOfPassword } from '@koi/lib/services/inventory-request';
@@ -16,7 +17,6 @@ import { readTraits } from '@koi/lib/settings/agent-traits';
 import { readRanges } from '@koi/lib/settings/number-ranges';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { configFailure } from '@koi/lib/terminal/config-choice';
-import { parseDocument } from 'yaml';
 import { supportFor } from '../agent-support.ts';
 import { guardedText } from '../configuration/guarded-file.ts';
 import { tryProgram } from '../own-host/local-programs.ts';
@@ -30,8 +30,7 @@ import { listeningPorts } from './server-inventory.ts';
  * another service's file is no reason to refuse the new one.
  */
 export function parseWrittenSettings(text: string): Written {
-  const document = parseDocument(text, { schema: 'failsafe' });
-  return document.errors.length === 0 ? Object(document.toJS()) : {};
+  return Object(contentIfValid(text));
 }
 
 async function agentFactsOf({ name, folder }: AgentPlace): Promise<AgentFacts> {

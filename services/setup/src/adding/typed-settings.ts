@@ -3,10 +3,10 @@
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { ACTIONS } from '@koi/lib/base/service-action';
 import { nearest } from '@koi/lib/config/config-value';
+import { contentIfValid } from '@koi/lib/config/yaml-parser';
 import type { AgentFacts, Written } from '@koi/lib/services/host-inventory';
 import { valueSchema } from '@koi/lib/settings/setting';
 import { misused } from '@koi/lib/terminal/command-failure';
-import { parseDocument } from 'yaml';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { hasTypedSame, NO_PROPOSAL } from './same-draft.ts';
 
@@ -38,8 +38,8 @@ function ruleFor(key: string, { name: agent, settings }: AgentFacts): Rule {
 /** Parses a value like `[a, b]` as a list. Any other value is a single entry. */
 function entriesIn(key: string, value: string): readonly unknown[] {
   if (!value.startsWith('[')) return [value];
-  const document = parseDocument(value, { schema: 'failsafe' });
-  if (document.errors.length === 0) return document.toJS();
+  const entries = contentIfValid(value);
+  if (Array.isArray(entries)) return entries;
   throw misused(`${key}: must be a list like [a, b]`, 'or repeat the setting for each entry');
 }
 
@@ -55,8 +55,8 @@ function sectionValue(key: string, value: string, earlier: unknown): unknown {
     return [earlier, value].flat();
   }
   if (!/^[[{]/.test(value)) return value;
-  const document = parseDocument(value, { schema: 'failsafe' });
-  if (document.errors.length === 0) return document.toJS();
+  const check = contentIfValid(value);
+  if (check !== undefined) return check;
   throw misused(`${key}: must be a URL, or a command in quotes like '[apachectl, -t]'`);
 }
 

@@ -5,6 +5,7 @@ import { join, relative, resolve } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
+import { contentIfValid } from '@koi/lib/config/yaml-parser';
 import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
@@ -105,6 +106,8 @@ function secretsIn(tree: ServiceTree): ReadonlyMap<string, string> {
       );
       if (script !== undefined)
         return [[name, `only root can read ${script}: if that has no secret, give it mode 755`]];
+      if (contentIfValid(text) === undefined)
+        return [[name, 'koi cannot read its settings: run `koi-admin check-config` on the host']];
       if (secretsInText(text).credentials.length === 0) return [];
       return [[name, 'its check contains a secret: move the check into a script outside /etc/koi']];
     },

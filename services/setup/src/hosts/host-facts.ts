@@ -6,10 +6,10 @@ import { certifiedNames } from '@koi/lib/base/identity';
 import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { parseConfig } from '@koi/lib/config/config-file';
+import { parseYaml } from '@koi/lib/config/yaml-parser';
 import { HANDED_BACK } from '@koi/lib/services/hand-back';
 import { UPGRADE_FILE } from '@koi/lib/services/major-upgrade';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
-import { parseDocument } from 'yaml';
 import { ask, type Host } from './shell-host.ts';
 
 /** The name of this machine while it is unknown whether it is a member. */
@@ -103,7 +103,7 @@ function answersIn(answers: readonly string[]): Answers {
 /** Whether this machine has a koi.yaml that has settings or is unreadable. */
 function mayBeMember(): boolean {
   try {
-    return parseDocument(readFileSync(CONFIG_FILE, 'utf8')).contents !== null;
+    return parseYaml(readFileSync(CONFIG_FILE, 'utf8'), CONFIG_FILE).contents !== null;
   } catch (error) {
     return !hasCode(error, 'ENOENT');
   }
@@ -112,7 +112,7 @@ function mayBeMember(): boolean {
 /** Returns a host's answers with its koi.yaml parsed, or an error message if that file is invalid. */
 export function factsIn(name: string, found: Answers): Facts | string {
   try {
-    const isEmpty = parseDocument(found.configText).contents === null;
+    const isEmpty = parseYaml(found.configText, CONFIG_FILE).contents === null;
     return {
       ...found,
       config: isEmpty ? undefined : parseConfig(found.configText, CONFIG_FILE, found.hostname),

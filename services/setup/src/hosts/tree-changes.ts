@@ -3,12 +3,12 @@
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
 import { serviceEntriesIn } from '@koi/lib/config/intended-differences';
+import { contentIfValid } from '@koi/lib/config/yaml-parser';
 import { listIn } from '@koi/lib/services/host-inventory';
 import { parseName } from '@koi/lib/services/service-entry';
 import { fullTimerName, fullUnitName } from '@koi/lib/services/unit-name';
 import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
-import { parseDocument } from 'yaml';
 import {
   isSameFile,
   MANAGED_FILES,
@@ -46,8 +46,8 @@ function settingsIn(tree: ServiceTree) {
   return [...partsOf(tree)].flatMap(([name, { files }]) => {
     const file = files[SERVICE_FILE];
     if (file?.kind !== 'file') return [];
-    const content = parseDocument(Buffer.from(file.base64, 'base64').toString()).toJS();
-    return { name, valuesOf: (key: string) => listIn(content ?? {}, key) };
+    const content = contentIfValid(Buffer.from(file.base64, 'base64').toString());
+    return { name, valuesOf: (key: string) => listIn(Object(content), key) };
   });
 }
 

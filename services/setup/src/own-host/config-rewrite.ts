@@ -13,13 +13,14 @@ import { parseConfig } from '@koi/lib/config/config-file';
 import { unsafeFileProblems } from '@koi/lib/config/config-safety';
 import { parseBoolean } from '@koi/lib/config/config-value';
 import { canStart } from '@koi/lib/config/script-check';
+import { parseYaml } from '@koi/lib/config/yaml-parser';
 import { Written } from '@koi/lib/services/host-inventory';
 import { commandOf, type Stage } from '@koi/lib/services/major-upgrade';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, configFile, readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { isAlias, isMap, isSeq, parseDocument } from 'yaml';
+import { isAlias, isMap, isSeq } from 'yaml';
 import { ownAddressLike, readNode } from '../pki/node-address.ts';
 import { withSettings } from './host-settings.ts';
 import { storedUpgrade } from './postgresql-service.ts';
@@ -37,8 +38,9 @@ async function rewriteConfig(session: CommandRun, change: ConfigEdit): Promise<v
 /** Returns the path of koi.yaml and its text after the change, without writing it. Throws if that text is not valid. */
 function changedConfig(session: CommandRun, change: ConfigEdit) {
   const file = realpathSync(configFile(session));
-  const text = change(readFileSync(file, 'utf8'), file);
+  const present = readFileSync(file, 'utf8');
   try {
+    const text = change(present, file);
     return { file, text, config: parseConfig(text, file, hostname()) };
   } catch (error) {
     throw configFailure(file, error);
@@ -66,7 +68,7 @@ function entryText(entry: string): string {
  */
 export function withElectors(text: string, nodes: readonly string[], file: string): string {
   const entries = nodes.map(entryText);
-  const list = parseDocument(text).get('electors', true);
+  const list = parseYaml(text, file).get('electors', true);
   if (!isSeq(list) || !list.range) throw refused(`${file} has no list of electors`);
   const [start, end] = list.range;
   const indent = ' '.repeat(start - text.lastIndexOf('\n', start) - 1);
@@ -88,8 +90,7 @@ export const writeListen: Run = async (session, [model = '']) => {
     );
   });
   await rewriteConfig(session, (text) => {
-    // This schema keeps every value as it is written.
-    const document = parseDocument(text, { schema: 'failsafe' });
+    const document = parseYaml(text, 'koi.yaml');
     if (document.getIn(['http', 'listen']) === own) return text;
     if (!isMap(document.get('http'))) document.delete('http');
     document.setIn(['http', 'listen'], own);
@@ -105,8 +106,7 @@ export const writeListen: Run = async (session, [model = '']) => {
 export const writeWithout: Run = async (session, services) => {
   const { differs } = (await readConfig(session)).runner;
   await rewriteConfig(session, (text) => {
-    // This schema keeps every value as it is written.
-    const document = parseDocument(text, { schema: 'failsafe' });
+    const document = parseYaml(text, 'koi.yaml');
     if (!isMap(document.get('runner'))) document.delete('runner');
     document.setIn(['runner', 'mode'], 'passive');
     document.setIn(['runner', 'differs'], [...new Set([...differs, ...services])]);
@@ -139,8 +139,7 @@ export const writeNotify: Run = async (session, [kind]) => {
 
 /** Returns the text of a koi.yaml with this value of `notify.people`. Without one, other receivers stay. */
 export function withReceiver(text: string, people: string | undefined): string {
-  // This schema keeps every value as it is written.
-  const document = parseDocument(text, { schema: 'failsafe' });
+  const document = parseYaml(text, 'koi.yaml');
   const before = document.get('notify');
   // The short form names a program for all decisions.
   const program =
@@ -200,8 +199,7 @@ export const writeWatchdog: Run<{ readonly check?: boolean }> = async (
  * would reach other keys. `file` only names the text in the error.
  */
 export function withWatchdog(text: string, device: string | undefined, file: string): string {
-  // This schema keeps every value as it is written.
-  const document = parseDocument(text, { schema: 'failsafe' });
+  const document = parseYaml(text, file);
   const section = document.get('runner');
   if (isAlias(section))
     throw refused(`\`runner\` in ${file} is a YAML alias`, 'write it as plain keys and values');

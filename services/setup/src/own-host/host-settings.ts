@@ -2,7 +2,8 @@
 // are not among them, because each has a command of its own.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { ConfigSource } from '@koi/lib/config/config-source';
-import { isMap, parseDocument } from 'yaml';
+import { parseYaml } from '@koi/lib/config/yaml-parser';
+import { isMap } from 'yaml';
 
 /** These keys are compared and replaced as a whole. */
 export const WHOLE_KEYS = ['preempt', 'http', 'notify', 'recovery', 'services'] as const;
@@ -53,8 +54,7 @@ export function changedKeys(one: HostSettings, other: HostSettings): readonly st
 
 /** Returns the text of a koi.yaml with exactly these settings. Its other keys and its comments stay. */
 export function withSettings(text: string, wanted: HostSettings): string {
-  // This schema keeps every value as it is written.
-  const document = parseDocument(text, { schema: 'failsafe' });
+  const document = parseYaml(text, 'koi.yaml');
   for (const key of changedKeys(settingsOfText(text), wanted)) {
     const path = key.split('.');
     const [first = ''] = path;

@@ -2,8 +2,9 @@
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { ConfigSource } from '@koi/lib/config/config-source';
+import { parseYaml } from '@koi/lib/config/yaml-parser';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { isMap, isNode, isScalar, parseDocument, type YAMLMap } from 'yaml';
+import { isMap, isNode, isScalar, type YAMLMap } from 'yaml';
 import { TIME_KEYS, type WantedTimes } from './wanted-times.ts';
 
 /** The offsets of a key and its value in the YAML text. */
@@ -63,7 +64,7 @@ function edit(text: string, wanted: WantedTimes, spare: readonly string[]): stri
 }
 
 function mapAt(text: string, path: readonly string[]): YAMLMap | undefined {
-  const node = parseDocument(text, { schema: 'failsafe' }).getIn(path, true);
+  const node = parseYaml(text, 'koi.yaml').getIn(path, true);
   return isMap(node) ? node : undefined;
 }
 

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Config } from '@koi/lib/config/config';
+import { parseYaml } from '@koi/lib/config/yaml-parser';
 import {
   LAYOUT_SETTINGS,
   type LayoutSettings,
@@ -20,7 +21,6 @@ import { EXIT, misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
-import { parseDocument } from 'yaml';
 import { AGENT_ENVIRONMENT, agentBundle } from './agent-program.ts';
 import {
   type AgentService,
@@ -87,8 +87,7 @@ async function writeSettings(service: AgentService, wanted: LayoutSettings): Pro
     throw refused(`${wanted.data} is not a directory that belongs to postgres`);
   using file = serviceFileAt(service.file);
   const { bytes, stats } = file.read();
-  // This schema keeps every value as it is written.
-  const document = parseDocument(bytes.toString(), { schema: 'failsafe' });
+  const document = parseYaml(bytes.toString(), service.file);
   for (const name of changed) {
     if (wanted[name] === undefined) document.delete(name);
     else document.set(name, wanted[name]);

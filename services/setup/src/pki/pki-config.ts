@@ -6,8 +6,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '@koi/lib/config/config';
 import { hostOf, isLoopback } from '@koi/lib/config/config-address';
 import { parseConfig, readConfigText } from '@koi/lib/config/config-file';
+import { contentIfValid, parseYaml } from '@koi/lib/config/yaml-parser';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { type Document, isMap, isScalar, parseDocument, type Scalar, stringify, visit } from 'yaml';
+import { type Document, isMap, isScalar, type Scalar, stringify, visit } from 'yaml';
 import type { ResolvedNode } from './node-address.ts';
 
 /** The TLS files of a host, relative to its koi.yaml. */
@@ -39,7 +40,7 @@ export interface ClusterFile {
 /** Reads the text of a configuration. `empty`: the file does not exist, or has only comments. */
 export async function readClusterText(file: string) {
   const text = existsSync(file) ? await readConfigText(file) : '';
-  const { contents, errors } = parseDocument(text);
+  const { contents, errors } = parseYaml(text, file, { schema: 'core' });
   const empty =
     errors.length === 0 && (contents === null || (isScalar(contents) && contents.value === null));
   return { text, empty };
@@ -110,8 +111,8 @@ export function completeClusterText(file: string, text: string): string {
 
 /** The content of a configuration; undefined: it has no keys, or is not valid. */
 function contentOf(text: string): Readonly<Record<string, unknown>> | undefined {
-  const document = parseDocument(text);
-  return document.errors.length === 0 && isMap(document.contents) ? document.toJS() : undefined;
+  const content = contentIfValid(text);
+  return typeof content === 'object' && content !== null ? { ...content } : undefined;
 }
 
 function namesHostFiles(file: string, tls: unknown): boolean {
@@ -132,7 +133,7 @@ export function textForNode(
   { isReader = false } = {},
 ): string {
   // Throws if the configuration names other TLS files.
-  const document = parseDocument(completeClusterText(file, text));
+  const document = parseYaml(completeClusterText(file, text), file, { schema: 'core' });
   const { contents } = document;
   if (!isMap(contents)) throw new Error('a configuration that was read has keys');
   // Otherwise the name 01 would be written as 1.
