@@ -15,8 +15,8 @@ description: |
   The hosts agree on the latest master in broadcast frames of EtherType 0x88b5. If your switch drops these frames, two
   hosts may announce the addresses until the old master's lease expires.
 
-  koi makes the group's databases listen on the addresses. Other programs must listen on all addresses if they start
-  before this service, unless you set net.ipv4.ip_nonlocal_bind.
+  The setting `for-databases` decides whether koi makes the group's databases listen on the addresses. Other programs
+  must listen on all addresses if they start before this service, unless you set net.ipv4.ip_nonlocal_bind.
 
   If you change the list of addresses, the master applies the change without touching the other addresses.
 
@@ -37,10 +37,15 @@ settings:
     many: true
     required: true
     example: [192.0.2.10/32, "2001:db8::10/128"]
+  for-databases:
+    summary: |
+      whether the group's databases listen on these addresses, if they are configured for localhost; by default they do
+      only while the group has nothing but databases, PgBouncer, timers and addresses
+    type: boolean
   foreign-listener:
     summary: |
       set this to true if a program that koi does not manage, such as a proxy, serves clients at these addresses; koi
-      then does not make the group's databases listen on them
+      then does not check for a listener, and `for-databases` defaults to false
     type: boolean
   bgp-sessions:
     summary: the names of the BGP protocols in BIRD that announce the addresses; koi checks them on each host

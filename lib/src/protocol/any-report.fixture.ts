@@ -16,6 +16,7 @@ const duration = fc.nat({ max: 10_000_000 });
 const priority = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 
 const address = fc.oneof(fc.ipV4(), fc.ipV6());
+const sources = fc.option(fc.array(address, { minLength: 1, maxLength: 3 }), { nil: undefined });
 const values = fc.array(
   fc.record({ service: serviceName, text: fc.string({ unit: 'grapheme-ascii' }) }),
   { minLength: 1, maxLength: 3 },
@@ -156,6 +157,7 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   standstill: fc.option(fc.record({ longest: duration, since: duration }), { nil: undefined }),
   leaderUnheard: fc.boolean(),
   address: fc.option(address, { nil: undefined }),
+  sources,
   declined: fc.option(fc.string({ minLength: 1 }), { nil: undefined }),
   sinceDeclined: fc.option(duration, { nil: undefined }),
   dataRound: fc.option(count, { nil: undefined }),
@@ -241,6 +243,7 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
         fc.record({
           name,
           address,
+          sources,
           healthyStandby: fc.constantFrom(true, undefined),
           healthyIn: fc.constantFrom(['db'], undefined),
         }),

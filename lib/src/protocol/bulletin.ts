@@ -8,6 +8,8 @@ export interface Member {
   readonly name: string;
   /** An IP address; empty: unknown. */
   readonly address: string;
+  /** The addresses from which its host connects to the others. Absent: unknown. */
+  readonly sources?: readonly string[] | undefined;
   /** Only for a master with a failed check: this runner could take over, and none of its checks has failed. */
   readonly healthyStandby?: boolean | undefined;
   /**
@@ -16,6 +18,9 @@ export interface Member {
    */
   readonly healthyIn?: readonly string[] | undefined;
 }
+
+/** The maximum number of a member's `sources`. */
+export const SOURCES_MAX = 16;
 
 /** A text that a service on the master has stored for all hosts; it survives failovers. */
 export interface KeptValue {

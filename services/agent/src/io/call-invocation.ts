@@ -44,9 +44,10 @@ export function invocationIn(wire: WireInvocation, values: SettingValues): Invoc
     action: action === 'dry-run' ? 'status' : action,
     host,
     ...(wire.group !== '' && { group: wire.group }),
-    members: wire.members.map(memberIn),
+    members: wire.members.map((member) => withSources(memberIn(member), wire.memberSources)),
     electors: wire.electors.map(memberIn),
     clientAddresses: wire.clientAddresses,
+    ...(wire.virtualAddresses.length > 0 && { virtualAddresses: wire.virtualAddresses }),
     state: runnerState.fromWire(wire.state, 'state'),
     isPromoted: wire.promoted,
     epoch: Number(wire.epoch),
@@ -94,6 +95,11 @@ export function callSettingsIn(wire: WireInvocation, password: string): CallSett
     mayStepDown: wire.mayStepDown,
     needed: needed && { data: needed.data, host: needed.host },
   };
+}
+
+function withSources(member: Member, all: readonly Member[]): Member {
+  const sources = all.filter(({ name }) => name === member.name).map(({ address }) => address);
+  return sources.length === 0 ? member : { ...member, sources };
 }
 
 function memberIn({ name, address }: Member): Member {

@@ -19,6 +19,7 @@ import type { WatchdogState } from '@koi/lib/protocol/watchdog-state';
 import { renewOnChange } from '@koi/lib/rpc/link-renewal';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import type { SharedConnection } from '@koi/lib/rpc/shared-connection';
+import { virtualAddressesOf } from '@koi/lib/services/client-addresses';
 import { createFolderReader, type FolderContents } from '@koi/lib/services/services-folder';
 import type { Effect } from '../core/facts/effect.ts';
 import type { Input } from '../core/facts/input.ts';
@@ -49,6 +50,7 @@ import { FolderLock } from './script/folder-lock.ts';
 import { OutputSecrets } from './script/output-secrets.ts';
 import { type KnownScript, ScriptRunner } from './script/script.ts';
 import { groupDirectoriesOf } from './service-places.ts';
+import { SourceAddresses } from './source-addresses.ts';
 import { TrackRecordKeeper } from './track-record.ts';
 import { TrialGate } from './trial-gate.ts';
 
@@ -236,6 +238,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     if (group === undefined) handingBack = await servicesInHandBack(config, servicesDirectory);
   };
   const frozenVolumes = new FrozenVolumes(clock, alarms);
+  const sources = new SourceAddresses(() => virtualAddressesOf(hostResources.all()));
   const ended = Promise.withResolvers<{ readonly detached: boolean }>();
   let lastReport: Report | undefined;
   let scriptTimes: readonly ScriptTimes[] = [];
@@ -244,8 +247,10 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       lastReport = report;
       scriptTimes = report.scriptTimes ?? scriptTimes;
       track.noteDifferences(installations.differences);
+      const { bulletin, told } = core.ownLease;
       const whole = {
         ...report,
+        sources: sources.toward(bulletin?.members ?? [], clock.now()),
         handingBack,
         httpProblem: options.httpProblem?.(),
         memoryProblem: options.memory.problem,
@@ -256,7 +261,6 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
       clients.onReport(report);
-      const { bulletin, told } = core.ownLease;
       resources.noteBulletin(bulletin);
       installations.noteMaster(told?.master);
       options.hostDatabases.note(feed, core.databases);

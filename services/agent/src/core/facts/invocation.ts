@@ -9,6 +9,8 @@ export interface Member {
   readonly name: string;
   /** Empty while koi does not know it. */
   readonly address: string;
+  /** The addresses from which its host connects to the others. Absent while koi does not know them. */
+  readonly sources?: readonly string[] | undefined;
 }
 
 export interface Master extends Member {
@@ -42,8 +44,10 @@ export interface Invocation {
   readonly members: readonly Member[];
   /** Their addresses are as in koi.yaml, and so may be names. */
   readonly electors: readonly Member[];
-  /** The addresses to which the group's services send clients, such as its virtual addresses. */
+  /** The addresses at which the group's services send clients to its databases. */
   readonly clientAddresses: readonly string[];
+  /** All virtual addresses of the group, also those of an application. Absent: none. */
+  readonly virtualAddresses?: readonly string[];
   /** The state of the host, such as `master` or `stopped`. */
   readonly state: string;
   readonly isPromoted: boolean;

@@ -187,6 +187,19 @@ for (const [title, own, other, expected] of [
   });
 }
 
+test('the bulletin has the addresses from which a runner connects, if it reports any', (t) => {
+  const driver = led();
+  attachAll(driver);
+  const sources = ['192.0.2.2', '198.51.100.2'];
+  const runners = { r: having('1', HOLDING), s: having('1', { sources }) };
+  reporting(driver, LED_AT + 50, LED_AT + 500, runners);
+  const { members = [] } = driver.assigned('r')?.bulletin ?? {};
+  t.deepEqual(
+    members.map((member) => member.sources),
+    [undefined, sources],
+  );
+});
+
 test('a service that fails on all hosts alike hides no healthy standby from the other services', (t) => {
   const checks = [{ name: 'any', result: 'failed', text: '' } as const];
   const failing = (...names: readonly string[]) => ({

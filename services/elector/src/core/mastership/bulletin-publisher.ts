@@ -26,11 +26,11 @@ export class BulletinPublisher {
     const { report } = entry;
     const { runners, values, inSync, master } = charter;
     const { roster } = this.#dependencies;
-    const members = runners.map((name) => ({
-      name,
-      address: roster.get(name)?.report?.address ?? '',
-      ...(entry.name === master && this.#healthOf(name, entry, charter)),
-    }));
+    const members = runners.map((name) => {
+      const { address = '', sources } = roster.get(name)?.report ?? {};
+      const health = entry.name === master && this.#healthOf(name, entry, charter);
+      return { name, address, ...(sources && { sources }), ...health };
+    });
     const tried = (report?.services ?? [])
       .filter(({ onProbation }) => onProbation)
       .map(({ name }) => name);

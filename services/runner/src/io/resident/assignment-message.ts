@@ -54,6 +54,7 @@ export async function assignmentOf(
     service: text('KOI_SERVICE'),
     group: text('KOI_GROUP'),
     clientAddresses: words('KOI_CLIENT_ADDRESSES'),
+    virtualAddresses: words('KOI_VIRTUAL_ADDRESSES'),
     settings: settingMessages(settings, variables),
     password,
     state: runnerState.fromWord(text('KOI_STATE'), 'KOI_STATE'),
@@ -67,6 +68,7 @@ export async function assignmentOf(
     masterPromotedIn: BigInt(text('KOI_MASTER_PROMOTED_IN')),
     masterPromoted: text('KOI_MASTER_PROMOTED').split('\n').filter(Boolean),
     members: hosts('KOI_MEMBERS'),
+    memberSources: hosts('KOI_MEMBER_SOURCES'),
     electors: hosts('KOI_ELECTORS'),
     reason:
       text('KOI_REASON') === ''

@@ -6,9 +6,12 @@ import { dirname, join } from 'node:path';
 import type { Config, ElectorEntry } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';
 import { canStart, SCRIPT_PATH } from '@koi/lib/config/script-check';
-import { clientAddressesOf } from '@koi/lib/services/client-addresses';
+import {
+  clientAddressesOf,
+  serverPortsOf,
+  virtualAddressesOf,
+} from '@koi/lib/services/client-addresses';
 import { isUnchanged } from '@koi/lib/services/script-fingerprint';
-import { serverPortsOf } from '@koi/lib/services/server-ports';
 import type { ServicePlace } from '@koi/lib/services/service-description';
 import { type FolderEntry, scriptFile, scriptFingerprintIn } from '@koi/lib/services/service-place';
 import { agentNameOf } from '@koi/lib/settings/agent-folders';
@@ -56,8 +59,9 @@ export class ScriptPlans {
   readonly #environment: Readonly<Record<string, string>>;
   readonly #certificates: Readonly<Record<string, string>>;
   readonly #places = new Map<string, FolderEntry>();
-  #serverPorts: { readonly KOI_SERVER_PORTS?: string } = {};
-  #clientAddresses: { readonly KOI_CLIENT_ADDRESSES?: string } = {};
+  #entries: readonly FolderEntry[] = [];
+  /** The variables that tell a database of its group's addresses. */
+  #addresses: Readonly<Record<string, string>> = {};
 
   constructor(options: ScriptPlanOptions, own: ScriptPlaces) {
     const { cluster, node, group, workingDirectory, electors = [], tls } = options;
@@ -91,10 +95,11 @@ export class ScriptPlans {
     const added = [...names].filter((name) => !this.#places.has(name));
     const absent = [...this.#places.keys()].filter((name) => !names.has(name));
     for (const entry of entries) this.#places.set(entry.name, entry);
-    const ports = serverPortsOf(entries).join(' ');
-    this.#serverPorts = ports === '' ? {} : { KOI_SERVER_PORTS: ports };
-    const addresses = clientAddressesOf(entries, this.#node).join(' ');
-    this.#clientAddresses = addresses === '' ? {} : { KOI_CLIENT_ADDRESSES: addresses };
+    this.#entries = entries;
+    this.#addresses = {
+      ...listVariable('KOI_CLIENT_ADDRESSES', clientAddressesOf(entries, this.#node)),
+      ...listVariable('KOI_VIRTUAL_ADDRESSES', virtualAddressesOf(entries)),
+    };
     return { added, absent };
   }
 
@@ -135,8 +140,10 @@ export class ScriptPlans {
         KOI_ACTION: action,
         KOI_TELL: this.#own.reportFiles.directoryOf(service),
         ...scriptVariablesOf(environment, service),
-        ...(agentName === 'virtual-ip' && this.#serverPorts),
-        ...(isDatabase(agentName) && this.#clientAddresses),
+        ...(settings &&
+          agentName === 'virtual-ip' &&
+          listVariable('KOI_SERVER_PORTS', serverPortsOf(this.#entries, settings))),
+        ...(isDatabase(agentName) && { ...this.#addresses, ...sourcesVariable(environment) }),
         ...(agentName === 'files' && this.#certificates),
         ...(isRemoved && { KOI_IS_REMOVED: '1' }),
         ...(tree?.kind === 'cgroup' && { KOI_CGROUP: tree.directory }),
@@ -204,6 +211,17 @@ export class ScriptPlans {
     const isMissing = this.#places.get(service)?.missing?.includes(action) === true;
     return isMissing && action === 'demote' ? { ...script, directory: '/' } : script;
   }
+}
+
+/** Returns a variable with these words, or no variable if there are none. */
+function listVariable(name: string, words: readonly string[]): Readonly<Record<string, string>> {
+  return words.length === 0 ? {} : { [name]: words.join(' ') };
+}
+
+/** Returns the variable that tells a database from which addresses the hosts connect. */
+function sourcesVariable({ members = [] }: ScriptEnvironment): Readonly<Record<string, string>> {
+  const words = members.flatMap(({ name, sources = [] }) => sources.map((one) => `${name}=${one}`));
+  return listVariable('KOI_MEMBER_SOURCES', words);
 }
 
 type ScriptPlace = Pick<ScriptPlan, 'kind' | 'directory' | 'file' | 'parameters'>;
