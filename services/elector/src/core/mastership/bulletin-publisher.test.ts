@@ -193,6 +193,7 @@ test('the bulletin has the addresses from which a runner connects, if it reports
   const sources = ['192.0.2.2', '198.51.100.2'];
   const runners = { r: having('1', HOLDING), s: having('1', { sources }) };
   reporting(driver, LED_AT + 50, LED_AT + 500, runners);
+  reporting(driver, LED_AT + 550, LED_AT + 550, { r: runners.r });
   const { members = [] } = driver.assigned('r')?.bulletin ?? {};
   t.deepEqual(
     members.map((member) => member.sources),
