@@ -28,8 +28,8 @@ compare() {
 
 status=0
 # An elector's record is defined by charter.proto and its imports.
-for older in f2c254d ef68232 05514e2 c33d94e a00140ec cfa68852 167020fc c8f39c40; do
+for older in f2c254d ef68232 05514e2 c33d94e a00140ec cfa68852 167020fc c8f39c40 f0966d52; do
   compare "$older" proto/koi/election/v1/charter.proto proto/koi/cluster
 done
-compare f0966d52 proto
+compare a946c933 proto
 exit "$status"

@@ -1,7 +1,7 @@
 // The version and the commit of this build, and the version of the protocol that its daemons speak.
 
 /** The version for people. Every package.json has the same. */
-export const VERSION = '0.4.0';
+export const VERSION = '0.5.0';
 
 /** `npm run build` defines it in the bundles. */
 declare const KOI_COMMIT: string | undefined;

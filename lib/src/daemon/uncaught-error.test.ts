@@ -8,7 +8,7 @@ test('an internal fault is one sentence with its place, and how to report it', (
   t.is(
     describeFault('koi-admin', error),
     'koi-admin: internal fault: TypeError: x is not \\x1b[31ma function (koi-admin.js:12:345)\n' +
-      'koi-admin: hint: this is a bug in koi 0.4.0: please report it, ' +
+      'koi-admin: hint: this is a bug in koi 0.5.0: please report it, ' +
       'with the line above and a description of what you did\n',
   );
   const long = describeFault('koi-admin', 'code;'.repeat(100_000));
