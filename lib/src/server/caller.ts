@@ -17,6 +17,8 @@ export interface Caller {
   readonly trust: Trust;
   /** The identities in its certificate; none without a certificate. */
   readonly identities: readonly Identity[];
+  /** The fingerprint of the key in its certificate. Absent without a certificate. */
+  readonly key?: string;
   /** The address without its port, or `socket` for a socket file. */
   readonly address: string;
 }

@@ -35,6 +35,8 @@ export interface Serving {
   readonly methods: ReadonlyMap<string, ServedMethod>;
   /** The roles that may call a method. Undefined: as in `rights.ts`. */
   readonly rolesFor: ((path: string) => readonly IdentityRole[]) | undefined;
+  /** Returns why a caller with the right role is refused. It is asked at the start of a call, and for each message. */
+  readonly objectionTo: ((caller: Caller, path: string) => KoiError | undefined) | undefined;
   readonly rates: CallerRates;
   readonly reads: ReadQueue;
   readonly refusals: Pick<RefusalLog, 'note'>;
@@ -50,7 +52,7 @@ export type OpenStreams = Set<(reason: KoiError) => void>;
 export function guardCalls(
   caller: Caller,
   streams: OpenStreams,
-  { methods, rolesFor, rates, refusals }: Serving,
+  { methods, rolesFor, objectionTo, rates, refusals }: Serving,
 ): ServerInterceptor {
   return ({ path, responseStream }, call) => {
     const fail = (error: KoiError) => call.sendStatus(statusOf(error));
@@ -63,6 +65,8 @@ export function guardCalls(
     function admit(): KoiError | undefined {
       try {
         requireRole(caller, path, rolesFor?.(path));
+        const objection = objectionTo?.(caller, path);
+        if (objection !== undefined) throw objection;
         if (responseStream) enterStream();
         return undefined;
       } catch (error) {
@@ -108,7 +112,9 @@ export function guardCalls(
             else fail(refusal);
           },
           onReceiveMessage(bytes: Buffer, next) {
-            void countMessage(bytes.length).then(() => decode(bytes, next));
+            const objection = objectionTo?.(caller, path);
+            if (objection !== undefined) fail(objection);
+            else void countMessage(bytes.length).then(() => decode(bytes, next));
           },
           // grpc-js calls this once at the end of every call, also of one that has succeeded.
           onCancel() {

@@ -1,6 +1,7 @@
 // Starts TLS on a connected socket and checks the other side, or explains in a sentence why that failed.
 import type { Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
+import { keyFingerprint } from './key-fingerprint.ts';
 import { describeDialError, type Expected, judgePeer } from './peer-verdict.ts';
 import { ALPN_PROTOCOLS, type TlsMaterial } from './tls-files.ts';
 
@@ -9,6 +10,8 @@ export interface DialTls {
   /** Returns the current certificates for each new connection. */
   readonly material: () => TlsMaterial;
   readonly expected: Expected;
+  /** Returns why the expected peer is refused nevertheless, given the fingerprint of its key. */
+  readonly objectionTo?: (key: string) => string | undefined;
 }
 
 /**
@@ -35,7 +38,11 @@ export function startClientTls(socket: Socket, dial: DialTls): Promise<TLSSocket
     secured.once('secureConnect', () => {
       secured.off('error', failed).off('close', closed);
       const verdict = judgePeer(secured, dial.cluster, dial.expected);
-      if (typeof verdict === 'string') fail(verdict);
+      const objection =
+        typeof verdict === 'string'
+          ? verdict
+          : dial.objectionTo?.(keyFingerprint(verdict.certificate));
+      if (objection !== undefined) fail(objection);
       else if (secured.alpnProtocol !== ALPN_PROTOCOLS[0]) fail('it does not support HTTP/2');
       else resolve(secured);
     });

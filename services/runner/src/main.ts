@@ -10,7 +10,7 @@ import { type DaemonContext, runDaemon, StartRefusal } from '@koi/lib/daemon/dae
 import { DirectoryInUse, lockDirectory } from '@koi/lib/daemon/directory-lock';
 import { openLocalSocket } from '@koi/lib/daemon/local-socket';
 import { raisePriority } from '@koi/lib/daemon/scheduling';
-import { EXIT_STOPPED } from '@koi/lib/daemon/signals';
+import { EXIT_CONFIGURATION, EXIT_STOPPED } from '@koi/lib/daemon/signals';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createClock } from '@koi/lib/loop/clock';
 import { createLagWatch, type LagWatch } from '@koi/lib/loop/loop-lag';
@@ -39,6 +39,7 @@ async function start(context: DaemonContext): Promise<() => void> {
   let started = false;
   let detaching = false;
   let replaced = false;
+  let isExcluded = false;
   const detach = () => {
     detaching = true;
     if (started) endGroups((group) => group.detach());
@@ -105,6 +106,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     name: undefined,
     onLag,
     onFolder: review,
+    onExcluded: leave,
     httpProblem: () => httpProblem,
   });
   watchdog = await startWatchdog(config, throttledLog(log, clock));
@@ -159,7 +161,17 @@ async function start(context: DaemonContext): Promise<() => void> {
     await (await metrics)?.stop(0);
     await lock.release();
     log.info(detached ? 'stopped: the next koi-runner will take over the services' : 'stopped');
-    exit(EXIT_STOPPED);
+    exit(isExcluded ? EXIT_CONFIGURATION : EXIT_STOPPED);
+  }
+
+  /** P14: stops the services of a removed host, since a standby that is still running would go on copying data. */
+  function leave(reason: string): void {
+    if (isExcluded || replaced) return;
+    isExcluded = true;
+    log.error(
+      `the leader has refused this host, so koi-runner stops its services and exits: ${reason}`,
+    );
+    endGroups((group) => group.stop());
   }
 
   function endGroups(end: (group: ServiceGroup) => void): void {

@@ -180,6 +180,9 @@ test.serial('a rolling restart, and a runner that cannot be forgotten', async (t
   const inUse = { code: 'failed_precondition', reason: 'RUNNER_IN_USE' };
   await refused(t, 'ForgetRunner', { runner: standby }, inUse);
   t.is((await answered(t, 'ForgetRunner', { runner: 'nobody' }))['held'], true);
+  await refused(t, 'ExcludeHost', { host: standby }, inUse);
+  t.is((await answered(t, 'ExcludeHost', { host: 'nobody' }))['held'], undefined);
+  t.is((await answered(t, 'AdmitHost', { host: 'nobody' }))['held'], undefined);
   t.is((await answered(t, 'ForgetService', { service: 'nothing' }))['held'], true);
 });
 

@@ -202,6 +202,8 @@ class Fake {
       }),
       cancelRestart: () => this.#take('cancel-restart'),
       forgetRunner: ({ runner }) => this.#take(`forget ${runner}`),
+      excludeHost: ({ host, key }) => this.#take(`exclude ${host} ${key}`.trim()),
+      admitHost: ({ host, key }) => this.#take(`admit ${host} ${key}`.trim()),
       forgetService: ({ service }) => this.#take(`forget-service ${service}`),
       recoverRunner: ({ runner }) => this.#take(`recover ${runner}`),
       confirmRunnerDown: ({ runner }) => this.#take(`confirm-down ${runner}`),

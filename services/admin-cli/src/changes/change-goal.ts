@@ -253,6 +253,18 @@ export function forgetRunnerChange(runner: string): ClusterChange {
   return { call: 'forgetRunner', request: { runner }, title: `forgetting ${runner}` };
 }
 
+/** Describes the change that makes the electors refuse a host, or only one of its keys. */
+export function excludeChange(host: string, { key }: { readonly key?: string }): ClusterChange {
+  const title = `excluding ${key === undefined ? host : `a key of ${host}`}`;
+  return { call: 'excludeHost', request: { host, key: key ?? '' }, title };
+}
+
+/** Describes the change that ends the exclusion of a host, or of one of its keys. */
+export function admitChange(host: string, { key }: { readonly key?: string }): ClusterChange {
+  const title = `admitting ${key === undefined ? host : `a key of ${host}`}`;
+  return { call: 'admitHost', request: { host, key: key ?? '' }, title };
+}
+
 /**
  * Describes the change that removes what the cluster has stored about a service. It is complete as soon as it is
  * committed.

@@ -35,6 +35,8 @@ export interface ChangeOptions {
   /** The group of services; empty: the default of the API call. */
   readonly group?: string;
   readonly ungrouped?: boolean;
+  /** The fingerprint of a host's key. */
+  readonly key?: string;
   /** Whether to wait until the change is complete. By default, if a person waits for the result. */
   readonly wait?: boolean;
   readonly yes?: boolean;

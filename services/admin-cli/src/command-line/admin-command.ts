@@ -48,8 +48,10 @@ export class AdminCommand extends KoiCommand {
   ): void {
     const run: Run<ChangeOptions> = async (session, typed, options) => {
       const { fullNames } = await import('./short-names.ts');
-      // `forget` resolves a short name first: the leader would accept an unknown name as already forgotten.
-      const [argument] = this.name() === 'forget' ? await fullNames(session, typed) : typed;
+      // These commands resolve a short name first, because the leader would accept it as the name of another host.
+      const [argument] = ['forget', 'exclude'].includes(this.name())
+        ? await fullNames(session, typed)
+        : typed;
       const { requestChange } = await import('../changes/request-change.ts');
       const change = argument === undefined ? bare(options) : describe(argument, options);
       return await requestChange(session, change, options);

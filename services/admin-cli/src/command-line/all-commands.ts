@@ -4,7 +4,7 @@ import { GENERAL_OPTIONS } from '@koi/lib/terminal/koi-command';
 import type { Terminal } from '@koi/lib/terminal/terminal';
 import { Argument, Option } from 'commander';
 import * as change from '../changes/change-goal.ts';
-import { readNumber, readTimeout } from '../terminal/option-values.ts';
+import { readFingerprint, readNumber, readTimeout } from '../terminal/option-values.ts';
 import { AdminCommand, ELECTOR_OPTIONS } from './admin-command.ts';
 
 /** The kinds of names that `completion --names` prints. */
@@ -20,6 +20,11 @@ const GROUP = [
 const ONE_GROUP = [
   '--group <group>',
   'act only on this group of services (default: all services)',
+] as const;
+
+const ONE_KEY = [
+  '--key <fingerprint>',
+  'act only on the machine whose public key has this SHA-256',
 ] as const;
 
 const UNGROUPED = ['--ungrouped', 'act only on the services that are not in a group'] as const;
@@ -319,6 +324,18 @@ instead.`)
     .description('forget a runner that no longer exists, without waiting for timing.forgetAfter')
     .examples('forget d')
     .changes(change.forgetRunnerChange);
+  program
+    .command('exclude <runner>')
+    .description('refuse a host from now on, as koi-setup remove-host does')
+    .option(...ONE_KEY, readFingerprint)
+    .examples('exclude d')
+    .changes(change.excludeChange);
+  program
+    .command('admit <host>')
+    .description('accept an excluded host again, as koi-setup add-host does')
+    .option(...ONE_KEY, readFingerprint)
+    .examples('admit d')
+    .changes(change.admitChange);
   program
     .command('forget-service <service>')
     .description("delete the cluster's records of a service that has been removed from all hosts")

@@ -2,6 +2,7 @@
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import { readAddress } from '@koi/lib/config/config-address';
 import { readDuration } from '@koi/lib/config/config-duration';
+import { FINGERPRINT_PATTERN } from '@koi/lib/protocol/exclusion';
 import { misused } from '@koi/lib/terminal/command-failure';
 import { InvalidArgumentError } from 'commander';
 
@@ -16,6 +17,12 @@ export function readElector(text: string): string {
 export function readNumber(text: string): bigint {
   if (!/^\d{1,18}$/.test(text)) throw new InvalidArgumentError('must be a whole number');
   return BigInt(text);
+}
+
+/** Returns the fingerprint of a key unchanged, or throws a usage error. */
+export function readFingerprint(text: string): string {
+  if (FINGERPRINT_PATTERN.test(text)) return text;
+  throw new InvalidArgumentError('must be a SHA-256 of 64 lower-case hexadecimal digits');
 }
 
 /** The longest wait that Node's timers support: 24 days. */

@@ -74,6 +74,8 @@ export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'w
   readonly onLag?: LagWatch;
   /** Called when the services directory was read, because there may be new groups. */
   readonly onFolder?: () => void;
+  /** P14: called whenever the leader refuses this host as removed or replaced. */
+  readonly onExcluded?: (reason: string) => void;
   /** Why this daemon's listener for HTTP is not open, for the reports. */
   readonly httpProblem?: () => string | undefined;
   /** The state of the host's watchdog, for the reports. Undefined: `runner.watchdog` is not set. */
@@ -171,6 +173,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       tls: tlsOf(peer),
       dial: options.connections.get(peer)?.dial,
       feed: told,
+      onExcluded: options.onExcluded,
       log: linkLog,
     });
   });

@@ -22,7 +22,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/admin/v1/admin_service.proto.
  */
 export const file_koi_admin_v1_admin_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIvMBCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEjEKDHRyYWNrX3JlY29yZBgJIAEoCzIbLmtvaS5jbHVzdGVyLnYxLlRyYWNrUmVjb3JkIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIqoECg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJEjEKDWxlYXNlX3Jlc2VydmUYDSABKAsyGi5rb2kuYWRtaW4udjEuTGVhc2VSZXNlcnZlEisKCHRha2VvdmVyGA4gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg4KBmFkdmljZRgPIAEoCRIoCgd2ZXJkaWN0GBAgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdBIsCgpzYWZlZ3VhcmRzGBEgAygLMhgua29pLmFkbWluLnYxLlNhZmVndWFyZHMirQEKClNhZmVndWFyZHMSDAoEaG9zdBgBIAEoCRIXCgpmZW5jZV9ob29rGAIgASgISACIAQESKgoId2F0Y2hkb2cYAyABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIdChVydW5uZXJfbWVtb3J5X3Byb2JsZW0YBCABKAkSHgoWZWxlY3Rvcl9tZW1vcnlfcHJvYmxlbRgFIAEoCUINCgtfZmVuY2VfaG9vayK8AQoMTGVhc2VSZXNlcnZlEg4KBnJ1bm5lchgBIAEoCRInCgRsZWZ0GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiwKCGxvd190aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgV0aWdodBgFIAEoCBIMCgR0ZXh0GAYgASgJIlkKFFByb21vdGVSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVmb3JjZRgCIAEoCBINCgVncm91cBgDIAEoCRITCgthY2NlcHRfbG9zcxgEIAEoCCI3ChVQcm9tb3RlUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIiChFBY2NlcHRMb3NzUmVxdWVzdBINCgVncm91cBgBIAEoCSJSChJBY2NlcHRMb3NzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCBIOCgZydW5uZXIYAyABKAkSDAoEdGV4dBgEIAEoCSIkChNEZW1vdGVNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjYKFERlbW90ZU1hc3RlclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiIwoSRWxlY3RNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjUKE0VsZWN0TWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChVTZXRNYWludGVuYW5jZVJlcXVlc3QSCgoCb24YASABKAgiOAoWU2V0TWFpbnRlbmFuY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIkYKElN0YXJ0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkSEQoJdW5ncm91cGVkGAMgASgIIjUKE1N0YXJ0UnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCJUChFTdG9wUnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkSEQoJdW5ncm91cGVkGAMgASgIEg0KBWZvcmNlGAQgASgIIjQKElN0b3BSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjcKFVJlc3RhcnRSdW5uZXJzUmVxdWVzdBIPCgdydW5uZXJzGAEgAygJEg0KBWdyb3VwGAIgASgJIjgKFlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIWChRDYW5jZWxSZXN0YXJ0UmVxdWVzdCI3ChVDYW5jZWxSZXN0YXJ0UmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI4ChVSZXN0YXJ0U2VydmljZVJlcXVlc3QSDwoHc2VydmljZRgBIAEoCRIOCgZydW5uZXIYAiABKAkiYAoWUmVzdGFydFNlcnZpY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIOCgZydW5uZXIYAiABKAkSDQoFZ3JvdXAYAyABKAkSFQoNcmVzdGFydF9vcmRlchgEIAEoBCIlChNGb3JnZXRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSI2ChRGb3JnZXRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIicKFEZvcmdldFNlcnZpY2VSZXF1ZXN0Eg8KB3NlcnZpY2UYASABKAkiNwoVRm9yZ2V0U2VydmljZVJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiNQoUUmVjb3ZlclJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWdyb3VwGAIgASgJIikKFVJlY292ZXJSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCI5ChhDb25maXJtUnVubmVyRG93blJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWdyb3VwGAIgASgJIi0KGUNvbmZpcm1SdW5uZXJEb3duUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQiJAoSUmVjb25maWd1cmVSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSInChNSZWNvbmZpZ3VyZVJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIhoKGFRlc3ROb3RpZmljYXRpb25zUmVxdWVzdCJOChlUZXN0Tm90aWZpY2F0aW9uc1Jlc3BvbnNlEjEKB3Jlc3VsdHMYASADKAsyIC5rb2kuYWRtaW4udjEuTm90aWZpY2F0aW9uUmVzdWx0IlcKEk5vdGlmaWNhdGlvblJlc3VsdBIPCgdlbGVjdG9yGAEgASgJEg8KB3NldHRpbmcYAiABKAkSDwoHZmFpbHVyZRgDIAEoCRIOCgZhbnN3ZXIYBCABKAkqewoFRmF1bHQSFQoRRkFVTFRfVU5TUEVDSUZJRUQQABITCg9GQVVMVF9IT1NUX0RJRVMQARIWChJGQVVMVF9FTEVDVE9SX0RJRVMQAhIVChFGQVVMVF9SVU5ORVJfRElFUxADEhcKE0ZBVUxUX1NFUlZJQ0VfRkFJTFMQBDK3EAoMQWRtaW5TZXJ2aWNlElQKCkdldENsdXN0ZXISHy5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlc3BvbnNlIgOQAgESXAoMV2F0Y2hDbHVzdGVyEiEua29pLmFkbWluLnYxLldhdGNoQ2x1c3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVzcG9uc2UiA5ACATABEksKB0dldE5vZGUSHC5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlcXVlc3QaHS5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlc3BvbnNlIgOQAgESVAoKTGlzdEV2ZW50cxIfLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVxdWVzdBogLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVzcG9uc2UiA5ACARJZCgtXYXRjaEV2ZW50cxIgLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1JlcXVlc3QaIS5rb2kuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXNwb25zZSIDkAIBMAESWgoMTGlzdEZhaWx1cmVzEiEua29pLmFkbWluLnYxLkxpc3RGYWlsdXJlc1JlcXVlc3QaIi5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVzcG9uc2UiA5ACARJLCgdFeHBsYWluEhwua29pLmFkbWluLnYxLkV4cGxhaW5SZXF1ZXN0Gh0ua29pLmFkbWluLnYxLkV4cGxhaW5SZXNwb25zZSIDkAIBEl0KDVByb21vdGVSdW5uZXISIi5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlc3BvbnNlIgOQAgISVAoKQWNjZXB0TG9zcxIfLmtvaS5hZG1pbi52MS5BY2NlcHRMb3NzUmVxdWVzdBogLmtvaS5hZG1pbi52MS5BY2NlcHRMb3NzUmVzcG9uc2UiA5ACAhJaCgxEZW1vdGVNYXN0ZXISIS5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5EZW1vdGVNYXN0ZXJSZXNwb25zZSIDkAICElcKC0VsZWN0TWFzdGVyEiAua29pLmFkbWluLnYxLkVsZWN0TWFzdGVyUmVxdWVzdBohLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlc3BvbnNlIgOQAgISYAoOU2V0TWFpbnRlbmFuY2USIy5rb2kuYWRtaW4udjEuU2V0TWFpbnRlbmFuY2VSZXF1ZXN0GiQua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVzcG9uc2UiA5ACAhJXCgtTdGFydFJ1bm5lchIgLmtvaS5hZG1pbi52MS5TdGFydFJ1bm5lclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXNwb25zZSIDkAICElQKClN0b3BSdW5uZXISHy5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlc3BvbnNlIgOQAgISWwoOUmVzdGFydFJ1bm5lcnMSIy5rb2kuYWRtaW4udjEuUmVzdGFydFJ1bm5lcnNSZXF1ZXN0GiQua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USXQoNQ2FuY2VsUmVzdGFydBIiLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVxdWVzdBojLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVzcG9uc2UiA5ACAhJbCg5SZXN0YXJ0U2VydmljZRIjLmtvaS5hZG1pbi52MS5SZXN0YXJ0U2VydmljZVJlcXVlc3QaJC5rb2kuYWRtaW4udjEuUmVzdGFydFNlcnZpY2VSZXNwb25zZRJaCgxGb3JnZXRSdW5uZXISIS5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5Gb3JnZXRSdW5uZXJSZXNwb25zZSIDkAICEl0KDUZvcmdldFNlcnZpY2USIi5rb2kuYWRtaW4udjEuRm9yZ2V0U2VydmljZVJlcXVlc3QaIy5rb2kuYWRtaW4udjEuRm9yZ2V0U2VydmljZVJlc3BvbnNlIgOQAgISWAoNUmVjb3ZlclJ1bm5lchIiLmtvaS5hZG1pbi52MS5SZWNvdmVyUnVubmVyUmVxdWVzdBojLmtvaS5hZG1pbi52MS5SZWNvdmVyUnVubmVyUmVzcG9uc2USaQoRQ29uZmlybVJ1bm5lckRvd24SJi5rb2kuYWRtaW4udjEuQ29uZmlybVJ1bm5lckRvd25SZXF1ZXN0Gicua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVzcG9uc2UiA5ACAhJSCgtSZWNvbmZpZ3VyZRIgLmtvaS5hZG1pbi52MS5SZWNvbmZpZ3VyZVJlcXVlc3QaIS5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXNwb25zZRJkChFUZXN0Tm90aWZpY2F0aW9ucxImLmtvaS5hZG1pbi52MS5UZXN0Tm90aWZpY2F0aW9uc1JlcXVlc3QaJy5rb2kuYWRtaW4udjEuVGVzdE5vdGlmaWNhdGlvbnNSZXNwb25zZWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIvMBCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlEjEKDHRyYWNrX3JlY29yZBgJIAEoCzIbLmtvaS5jbHVzdGVyLnYxLlRyYWNrUmVjb3JkIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIqoECg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJEjEKDWxlYXNlX3Jlc2VydmUYDSABKAsyGi5rb2kuYWRtaW4udjEuTGVhc2VSZXNlcnZlEisKCHRha2VvdmVyGA4gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg4KBmFkdmljZRgPIAEoCRIoCgd2ZXJkaWN0GBAgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdBIsCgpzYWZlZ3VhcmRzGBEgAygLMhgua29pLmFkbWluLnYxLlNhZmVndWFyZHMirQEKClNhZmVndWFyZHMSDAoEaG9zdBgBIAEoCRIXCgpmZW5jZV9ob29rGAIgASgISACIAQESKgoId2F0Y2hkb2cYAyABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIdChVydW5uZXJfbWVtb3J5X3Byb2JsZW0YBCABKAkSHgoWZWxlY3Rvcl9tZW1vcnlfcHJvYmxlbRgFIAEoCUINCgtfZmVuY2VfaG9vayK8AQoMTGVhc2VSZXNlcnZlEg4KBnJ1bm5lchgBIAEoCRInCgRsZWZ0GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiwKCGxvd190aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgV0aWdodBgFIAEoCBIMCgR0ZXh0GAYgASgJIlkKFFByb21vdGVSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVmb3JjZRgCIAEoCBINCgVncm91cBgDIAEoCRITCgthY2NlcHRfbG9zcxgEIAEoCCI3ChVQcm9tb3RlUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIiChFBY2NlcHRMb3NzUmVxdWVzdBINCgVncm91cBgBIAEoCSJSChJBY2NlcHRMb3NzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCBIOCgZydW5uZXIYAyABKAkSDAoEdGV4dBgEIAEoCSIkChNEZW1vdGVNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjYKFERlbW90ZU1hc3RlclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiIwoSRWxlY3RNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjUKE0VsZWN0TWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChVTZXRNYWludGVuYW5jZVJlcXVlc3QSCgoCb24YASABKAgiOAoWU2V0TWFpbnRlbmFuY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIkYKElN0YXJ0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkSEQoJdW5ncm91cGVkGAMgASgIIjUKE1N0YXJ0UnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCJUChFTdG9wUnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkSEQoJdW5ncm91cGVkGAMgASgIEg0KBWZvcmNlGAQgASgIIjQKElN0b3BSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjcKFVJlc3RhcnRSdW5uZXJzUmVxdWVzdBIPCgdydW5uZXJzGAEgAygJEg0KBWdyb3VwGAIgASgJIjgKFlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIWChRDYW5jZWxSZXN0YXJ0UmVxdWVzdCI3ChVDYW5jZWxSZXN0YXJ0UmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI4ChVSZXN0YXJ0U2VydmljZVJlcXVlc3QSDwoHc2VydmljZRgBIAEoCRIOCgZydW5uZXIYAiABKAkiYAoWUmVzdGFydFNlcnZpY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIOCgZydW5uZXIYAiABKAkSDQoFZ3JvdXAYAyABKAkSFQoNcmVzdGFydF9vcmRlchgEIAEoBCIlChNGb3JnZXRSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSI2ChRGb3JnZXRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIi8KEkV4Y2x1ZGVIb3N0UmVxdWVzdBIMCgRob3N0GAEgASgJEgsKA2tleRgCIAEoCSI1ChNFeGNsdWRlSG9zdFJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiLQoQQWRtaXRIb3N0UmVxdWVzdBIMCgRob3N0GAEgASgJEgsKA2tleRgCIAEoCSIzChFBZG1pdEhvc3RSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIicKFEZvcmdldFNlcnZpY2VSZXF1ZXN0Eg8KB3NlcnZpY2UYASABKAkiNwoVRm9yZ2V0U2VydmljZVJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiNQoUUmVjb3ZlclJ1bm5lclJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWdyb3VwGAIgASgJIikKFVJlY292ZXJSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCI5ChhDb25maXJtUnVubmVyRG93blJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWdyb3VwGAIgASgJIi0KGUNvbmZpcm1SdW5uZXJEb3duUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQiJAoSUmVjb25maWd1cmVSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSInChNSZWNvbmZpZ3VyZVJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIhoKGFRlc3ROb3RpZmljYXRpb25zUmVxdWVzdCJOChlUZXN0Tm90aWZpY2F0aW9uc1Jlc3BvbnNlEjEKB3Jlc3VsdHMYASADKAsyIC5rb2kuYWRtaW4udjEuTm90aWZpY2F0aW9uUmVzdWx0IlcKEk5vdGlmaWNhdGlvblJlc3VsdBIPCgdlbGVjdG9yGAEgASgJEg8KB3NldHRpbmcYAiABKAkSDwoHZmFpbHVyZRgDIAEoCRIOCgZhbnN3ZXIYBCABKAkqewoFRmF1bHQSFQoRRkFVTFRfVU5TUEVDSUZJRUQQABITCg9GQVVMVF9IT1NUX0RJRVMQARIWChJGQVVMVF9FTEVDVE9SX0RJRVMQAhIVChFGQVVMVF9SVU5ORVJfRElFUxADEhcKE0ZBVUxUX1NFUlZJQ0VfRkFJTFMQBDLjEQoMQWRtaW5TZXJ2aWNlElQKCkdldENsdXN0ZXISHy5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuR2V0Q2x1c3RlclJlc3BvbnNlIgOQAgESXAoMV2F0Y2hDbHVzdGVyEiEua29pLmFkbWluLnYxLldhdGNoQ2x1c3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuV2F0Y2hDbHVzdGVyUmVzcG9uc2UiA5ACATABEksKB0dldE5vZGUSHC5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlcXVlc3QaHS5rb2kuYWRtaW4udjEuR2V0Tm9kZVJlc3BvbnNlIgOQAgESVAoKTGlzdEV2ZW50cxIfLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVxdWVzdBogLmtvaS5hZG1pbi52MS5MaXN0RXZlbnRzUmVzcG9uc2UiA5ACARJZCgtXYXRjaEV2ZW50cxIgLmtvaS5hZG1pbi52MS5XYXRjaEV2ZW50c1JlcXVlc3QaIS5rb2kuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXNwb25zZSIDkAIBMAESWgoMTGlzdEZhaWx1cmVzEiEua29pLmFkbWluLnYxLkxpc3RGYWlsdXJlc1JlcXVlc3QaIi5rb2kuYWRtaW4udjEuTGlzdEZhaWx1cmVzUmVzcG9uc2UiA5ACARJLCgdFeHBsYWluEhwua29pLmFkbWluLnYxLkV4cGxhaW5SZXF1ZXN0Gh0ua29pLmFkbWluLnYxLkV4cGxhaW5SZXNwb25zZSIDkAIBEl0KDVByb21vdGVSdW5uZXISIi5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUHJvbW90ZVJ1bm5lclJlc3BvbnNlIgOQAgISVAoKQWNjZXB0TG9zcxIfLmtvaS5hZG1pbi52MS5BY2NlcHRMb3NzUmVxdWVzdBogLmtvaS5hZG1pbi52MS5BY2NlcHRMb3NzUmVzcG9uc2UiA5ACAhJaCgxEZW1vdGVNYXN0ZXISIS5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5EZW1vdGVNYXN0ZXJSZXNwb25zZSIDkAICElcKC0VsZWN0TWFzdGVyEiAua29pLmFkbWluLnYxLkVsZWN0TWFzdGVyUmVxdWVzdBohLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlc3BvbnNlIgOQAgISYAoOU2V0TWFpbnRlbmFuY2USIy5rb2kuYWRtaW4udjEuU2V0TWFpbnRlbmFuY2VSZXF1ZXN0GiQua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVzcG9uc2UiA5ACAhJXCgtTdGFydFJ1bm5lchIgLmtvaS5hZG1pbi52MS5TdGFydFJ1bm5lclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXNwb25zZSIDkAICElQKClN0b3BSdW5uZXISHy5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlcXVlc3QaIC5rb2kuYWRtaW4udjEuU3RvcFJ1bm5lclJlc3BvbnNlIgOQAgISWwoOUmVzdGFydFJ1bm5lcnMSIy5rb2kuYWRtaW4udjEuUmVzdGFydFJ1bm5lcnNSZXF1ZXN0GiQua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVzcG9uc2USXQoNQ2FuY2VsUmVzdGFydBIiLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVxdWVzdBojLmtvaS5hZG1pbi52MS5DYW5jZWxSZXN0YXJ0UmVzcG9uc2UiA5ACAhJbCg5SZXN0YXJ0U2VydmljZRIjLmtvaS5hZG1pbi52MS5SZXN0YXJ0U2VydmljZVJlcXVlc3QaJC5rb2kuYWRtaW4udjEuUmVzdGFydFNlcnZpY2VSZXNwb25zZRJaCgxGb3JnZXRSdW5uZXISIS5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVxdWVzdBoiLmtvaS5hZG1pbi52MS5Gb3JnZXRSdW5uZXJSZXNwb25zZSIDkAICElcKC0V4Y2x1ZGVIb3N0EiAua29pLmFkbWluLnYxLkV4Y2x1ZGVIb3N0UmVxdWVzdBohLmtvaS5hZG1pbi52MS5FeGNsdWRlSG9zdFJlc3BvbnNlIgOQAgISUQoJQWRtaXRIb3N0Eh4ua29pLmFkbWluLnYxLkFkbWl0SG9zdFJlcXVlc3QaHy5rb2kuYWRtaW4udjEuQWRtaXRIb3N0UmVzcG9uc2UiA5ACAhJdCg1Gb3JnZXRTZXJ2aWNlEiIua29pLmFkbWluLnYxLkZvcmdldFNlcnZpY2VSZXF1ZXN0GiMua29pLmFkbWluLnYxLkZvcmdldFNlcnZpY2VSZXNwb25zZSIDkAICElgKDVJlY292ZXJSdW5uZXISIi5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlc3BvbnNlEmkKEUNvbmZpcm1SdW5uZXJEb3duEiYua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBonLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlc3BvbnNlIgOQAgISUgoLUmVjb25maWd1cmUSIC5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXF1ZXN0GiEua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVzcG9uc2USZAoRVGVzdE5vdGlmaWNhdGlvbnMSJi5rb2kuYWRtaW4udjEuVGVzdE5vdGlmaWNhdGlvbnNSZXF1ZXN0Gicua29pLmFkbWluLnYxLlRlc3ROb3RpZmljYXRpb25zUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * Requests the state of the cluster.
@@ -1362,6 +1362,118 @@ export const ForgetRunnerResponseSchema: GenMessage<ForgetRunnerResponse> = /*@_
   messageDesc(file_koi_admin_v1_admin_service, 39);
 
 /**
+ * Requests that a host or one of its keys is refused.
+ *
+ * @generated from message koi.admin.v1.ExcludeHostRequest
+ */
+export type ExcludeHostRequest = Message<"koi.admin.v1.ExcludeHostRequest"> & {
+  /**
+   * The host's name. Required.
+   *
+   * @generated from field: string host = 1;
+   */
+  host: string;
+
+  /**
+   * The SHA-256 of a public key, in hexadecimal. Empty: the command is about the host's name.
+   *
+   * @generated from field: string key = 2;
+   */
+  key: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.ExcludeHostRequest.
+ * Use `create(ExcludeHostRequestSchema)` to create a new message.
+ */
+export const ExcludeHostRequestSchema: GenMessage<ExcludeHostRequest> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 40);
+
+/**
+ * Confirms that the command is committed.
+ *
+ * @generated from message koi.admin.v1.ExcludeHostResponse
+ */
+export type ExcludeHostResponse = Message<"koi.admin.v1.ExcludeHostResponse"> & {
+  /**
+   * The revision of the charter that contains the command.
+   *
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * Whether the command was in force already, so that nothing changed.
+   *
+   * @generated from field: bool held = 2;
+   */
+  held: boolean;
+};
+
+/**
+ * Describes the message koi.admin.v1.ExcludeHostResponse.
+ * Use `create(ExcludeHostResponseSchema)` to create a new message.
+ */
+export const ExcludeHostResponseSchema: GenMessage<ExcludeHostResponse> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 41);
+
+/**
+ * Requests that a host or one of its keys is accepted again.
+ *
+ * @generated from message koi.admin.v1.AdmitHostRequest
+ */
+export type AdmitHostRequest = Message<"koi.admin.v1.AdmitHostRequest"> & {
+  /**
+   * The host's name. Required.
+   *
+   * @generated from field: string host = 1;
+   */
+  host: string;
+
+  /**
+   * The SHA-256 of a public key, in hexadecimal. Empty: the command is about the host's name.
+   *
+   * @generated from field: string key = 2;
+   */
+  key: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.AdmitHostRequest.
+ * Use `create(AdmitHostRequestSchema)` to create a new message.
+ */
+export const AdmitHostRequestSchema: GenMessage<AdmitHostRequest> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 42);
+
+/**
+ * Confirms that the command is committed.
+ *
+ * @generated from message koi.admin.v1.AdmitHostResponse
+ */
+export type AdmitHostResponse = Message<"koi.admin.v1.AdmitHostResponse"> & {
+  /**
+   * The revision of the charter that contains the command.
+   *
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * Whether the command was in force already, so that nothing changed.
+   *
+   * @generated from field: bool held = 2;
+   */
+  held: boolean;
+};
+
+/**
+ * Describes the message koi.admin.v1.AdmitHostResponse.
+ * Use `create(AdmitHostResponseSchema)` to create a new message.
+ */
+export const AdmitHostResponseSchema: GenMessage<AdmitHostResponse> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 43);
+
+/**
  * Requests that a service is forgotten, in all groups.
  *
  * @generated from message koi.admin.v1.ForgetServiceRequest
@@ -1380,7 +1492,7 @@ export type ForgetServiceRequest = Message<"koi.admin.v1.ForgetServiceRequest"> 
  * Use `create(ForgetServiceRequestSchema)` to create a new message.
  */
 export const ForgetServiceRequestSchema: GenMessage<ForgetServiceRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 40);
+  messageDesc(file_koi_admin_v1_admin_service, 44);
 
 /**
  * Confirms that the command is committed.
@@ -1408,7 +1520,7 @@ export type ForgetServiceResponse = Message<"koi.admin.v1.ForgetServiceResponse"
  * Use `create(ForgetServiceResponseSchema)` to create a new message.
  */
 export const ForgetServiceResponseSchema: GenMessage<ForgetServiceResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 41);
+  messageDesc(file_koi_admin_v1_admin_service, 45);
 
 /**
  * Requests that failures are forgotten.
@@ -1436,7 +1548,7 @@ export type RecoverRunnerRequest = Message<"koi.admin.v1.RecoverRunnerRequest"> 
  * Use `create(RecoverRunnerRequestSchema)` to create a new message.
  */
 export const RecoverRunnerRequestSchema: GenMessage<RecoverRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 42);
+  messageDesc(file_koi_admin_v1_admin_service, 46);
 
 /**
  * Confirms that the command is committed.
@@ -1457,7 +1569,7 @@ export type RecoverRunnerResponse = Message<"koi.admin.v1.RecoverRunnerResponse"
  * Use `create(RecoverRunnerResponseSchema)` to create a new message.
  */
 export const RecoverRunnerResponseSchema: GenMessage<RecoverRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 43);
+  messageDesc(file_koi_admin_v1_admin_service, 47);
 
 /**
  * Confirms that a runner is down.
@@ -1486,7 +1598,7 @@ export type ConfirmRunnerDownRequest = Message<"koi.admin.v1.ConfirmRunnerDownRe
  * Use `create(ConfirmRunnerDownRequestSchema)` to create a new message.
  */
 export const ConfirmRunnerDownRequestSchema: GenMessage<ConfirmRunnerDownRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 44);
+  messageDesc(file_koi_admin_v1_admin_service, 48);
 
 /**
  * Confirms that the command is committed.
@@ -1507,7 +1619,7 @@ export type ConfirmRunnerDownResponse = Message<"koi.admin.v1.ConfirmRunnerDownR
  * Use `create(ConfirmRunnerDownResponseSchema)` to create a new message.
  */
 export const ConfirmRunnerDownResponseSchema: GenMessage<ConfirmRunnerDownResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 45);
+  messageDesc(file_koi_admin_v1_admin_service, 49);
 
 /**
  * Requests that the configuration file is read again.
@@ -1528,7 +1640,7 @@ export type ReconfigureRequest = Message<"koi.admin.v1.ReconfigureRequest"> & {
  * Use `create(ReconfigureRequestSchema)` to create a new message.
  */
 export const ReconfigureRequestSchema: GenMessage<ReconfigureRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 46);
+  messageDesc(file_koi_admin_v1_admin_service, 50);
 
 /**
  * Confirms that the command is committed.
@@ -1549,7 +1661,7 @@ export type ReconfigureResponse = Message<"koi.admin.v1.ReconfigureResponse"> & 
  * Use `create(ReconfigureResponseSchema)` to create a new message.
  */
 export const ReconfigureResponseSchema: GenMessage<ReconfigureResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 47);
+  messageDesc(file_koi_admin_v1_admin_service, 51);
 
 /**
  * Requests test messages from all electors.
@@ -1564,7 +1676,7 @@ export type TestNotificationsRequest = Message<"koi.admin.v1.TestNotificationsRe
  * Use `create(TestNotificationsRequestSchema)` to create a new message.
  */
 export const TestNotificationsRequestSchema: GenMessage<TestNotificationsRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 48);
+  messageDesc(file_koi_admin_v1_admin_service, 52);
 
 /**
  * Returns the results of the test messages.
@@ -1585,7 +1697,7 @@ export type TestNotificationsResponse = Message<"koi.admin.v1.TestNotificationsR
  * Use `create(TestNotificationsResponseSchema)` to create a new message.
  */
 export const TestNotificationsResponseSchema: GenMessage<TestNotificationsResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 49);
+  messageDesc(file_koi_admin_v1_admin_service, 53);
 
 /**
  * The result of one test message.
@@ -1627,7 +1739,7 @@ export type NotificationResult = Message<"koi.admin.v1.NotificationResult"> & {
  * Use `create(NotificationResultSchema)` to create a new message.
  */
 export const NotificationResultSchema: GenMessage<NotificationResult> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 50);
+  messageDesc(file_koi_admin_v1_admin_service, 54);
 
 /**
  * The kind of a single failure.
@@ -1694,13 +1806,14 @@ export const FaultSchema: GenEnum<Fault> = /*@__PURE__*/
  *   changed), LOSS_UNDECIDED (see AcceptLoss), STREAM_ENDED (the daemon has ended a watch).
  * - NOT_FOUND: RUNNER_UNKNOWN, GROUP_UNKNOWN, SERVICE_UNKNOWN, NODE_UNKNOWN, EPOCH_UNKNOWN.
  * - FAILED_PRECONDITION: RUNNER_NOT_ELECTABLE, RUNNER_HELD, RUNNER_IN_USE, RESTART_REFUSED, LOSS_REFUSED, MAINTENANCE,
- *   PROTOCOL_MISMATCH (the call was relayed to an elector that does not know it).
+ *   TOO_MANY_EXCLUSIONS, PROTOCOL_MISMATCH (the call was relayed to an elector that does not know it).
  * - INVALID_ARGUMENT: REQUEST_INVALID.
  * - RESOURCE_EXHAUSTED: OVERLOADED (a bound is reached, and the message names it).
  * - ABORTED: OUTCOME_UNKNOWN (the leader lost its leadership, or contact, before the write was known to be safe; the write
  *   may take effect once, later).
  * - UNAUTHENTICATED: PEER_UNAUTHENTICATED (the caller has no certificate that this cluster trusts).
- * - PERMISSION_DENIED: PERMISSION_DENIED (the caller's certificate is good, but does not allow this call).
+ * - PERMISSION_DENIED: PERMISSION_DENIED (the caller's certificate is good, but does not allow this call), HOST_EXCLUDED
+ *   (the call was relayed by a machine that has been replaced).
  *
  * Administrators may call this service, and so may any process that can open an elector's socket. An elector calls it only
  * to relay a call. It then adds two metadata keys: koi-relayed-by is its own name, and koi-asker is the administrator whom
@@ -1906,6 +2019,27 @@ export const AdminService: GenService<{
     methodKind: "unary";
     input: typeof ForgetRunnerRequestSchema;
     output: typeof ForgetRunnerResponseSchema;
+  },
+  /**
+   * Makes the electors refuse a host, or only the machine with one key, until AdmitHost is called. Its koi-runner then stops
+   * its services and exits. RUNNER_IN_USE: the host is heard, or is master.
+   *
+   * @generated from rpc koi.admin.v1.AdminService.ExcludeHost
+   */
+  excludeHost: {
+    methodKind: "unary";
+    input: typeof ExcludeHostRequestSchema;
+    output: typeof ExcludeHostResponseSchema;
+  },
+  /**
+   * Ends one exclusion: that of a host's name, or that of one of its keys.
+   *
+   * @generated from rpc koi.admin.v1.AdminService.AdmitHost
+   */
+  admitHost: {
+    methodKind: "unary";
+    input: typeof AdmitHostRequestSchema;
+    output: typeof AdmitHostResponseSchema;
   },
   /**
    * Removes what the cluster has stored for a service that no host has any more: its value, and its hosts in sync. A new

@@ -3,6 +3,7 @@
 import { groupOption } from '@koi/lib/base/group-name';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
+import type { Exclusion } from '@koi/lib/protocol/exclusion';
 import { describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { Boot, LostLease } from '@koi/lib/protocol/report';
 import type { FailoverView } from './failover.ts';
@@ -154,6 +155,8 @@ export interface Charter extends Role {
   readonly otherMasters?: readonly string[];
   /** The rolling restart that runs, or the last one. Absent: there has been none. */
   readonly restart?: Restart;
+  /** P14: the hosts and machines that are refused. Absent: there are none. */
+  readonly exclusions?: readonly Exclusion[];
   /** The last event for which a notification was sent or is not needed (`notify`). Undefined before the first one. */
   readonly notified: number | undefined;
   /** The timeline, oldest first: at most `DECISIONS_MAX` decisions and `CHANGES_MAX` changes. */

@@ -25,6 +25,7 @@ export type CommandRefusal =
   | 'RUNNER_NOT_ELECTABLE'
   | 'RUNNER_HELD'
   | 'RUNNER_IN_USE'
+  | 'TOO_MANY_EXCLUSIONS'
   | 'RESTART_REFUSED'
   | 'LOSS_UNDECIDED'
   | 'LOSS_REFUSED'

@@ -1,6 +1,7 @@
 // The inputs: everything that the elector core can learn from its surroundings. Each input is one fact, and they
 // arrive in the order in which the facts became known.
 import type { Duration, WallTime } from '@koi/lib/base/time';
+import type { Exclusion } from '@koi/lib/protocol/exclusion';
 import type { Report } from '@koi/lib/protocol/report';
 import type { HostCondition } from './host-condition.ts';
 import type { Body, Message, RunnerSession } from './message.ts';
@@ -37,6 +38,8 @@ export type Command =
     }
   | { readonly kind: 'forget'; readonly runner: string }
   | { readonly kind: 'forget-service'; readonly service: string }
+  | ({ readonly kind: 'exclude' } & Exclusion)
+  | ({ readonly kind: 'admit' } & Exclusion)
   | { readonly kind: 'recover'; readonly runner: string | undefined }
   | { readonly kind: 'confirm-down'; readonly runner: string }
   /** Read the configuration again, on one runner or on all. */

@@ -114,6 +114,8 @@ export type OrderRule =
   | 'restart'
   | 'restart-service'
   | 'forget'
+  | 'exclude'
+  | 'admit'
   | 'continue-without'
   | 'recover'
   | 'reconfigure';

@@ -3,6 +3,7 @@
 
 import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
+import type { Exclusion } from '@koi/lib/protocol/exclusion';
 import type {
   FailureReport,
   LeaseLow,
@@ -119,6 +120,7 @@ export interface Verdict {
 export interface ClusterView extends CharterView {
   readonly replicated: readonly ReplicatedService[];
   readonly restart?: Restart;
+  readonly exclusions?: readonly Exclusion[];
   readonly term: number;
   readonly leader: string | undefined;
   /** The highest rank comes first. */

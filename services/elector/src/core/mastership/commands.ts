@@ -10,6 +10,7 @@ import { setsInMaintenance } from '../choice/unproven-standbys.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { CommandRefusal, Outputs } from '../facts/effect.ts';
 import type { Command, Input } from '../facts/input.ts';
+import { judgeExclusion } from './exclusion-orders.ts';
 import type { LeaderState } from './leader-state.ts';
 import type { Mastership } from './mastership.ts';
 import { judgeCommand, judgeLoss, judgeRestart, type OrderVerdict } from './order-verdicts.ts';
@@ -36,6 +37,11 @@ function judge(
   if (command.kind === 'accept-loss') return judgeLoss(mastership.lossInput(now));
   if (command.kind === 'restart' || command.kind === 'cancel-restart')
     return judgeRestart(command, group, leaderState.restart, now);
+  if (command.kind === 'exclude' || command.kind === 'admit')
+    return judgeExclusion(
+      command,
+      leaderState.all.map(({ selection }) => selection.ruleInput(now)),
+    );
   return judgeCommand(command, mastership.selection.ruleInput(now));
 }
 

@@ -64,7 +64,10 @@ const HOLDS: OrderVerdict = { kind: 'holds' };
  * or `holds` if the order is in force already. Changes nothing itself.
  */
 export function judgeCommand(
-  command: Exclude<Command, RestartCommand | { kind: 'accept-loss' | 'restart-service' }>,
+  command: Exclude<
+    Command,
+    RestartCommand | { kind: 'accept-loss' | 'restart-service' | 'exclude' | 'admit' }
+  >,
   input: RuleInput,
 ): OrderVerdict {
   const { charter } = input;

@@ -50,6 +50,13 @@ test('M9: the leader answers through the elector that relayed the report, with a
   t.is(driver.assigned('r'), undefined, 'its own stream is broken');
 });
 
+test('P14: the leader ignores a relayed report of an excluded host', (t) => {
+  const driver = led({ exclusions: [{ host: 'x', key: '' }] });
+  attachAll(driver);
+  driver.hear('c', relayed('x', 10), LED_AT + 50);
+  t.false(driver.core.cluster(LED_AT + 50).runners.some(({ name }) => name === 'x'));
+});
+
 test('M9: a report that comes directly is answered directly again', (t) => {
   const driver = led();
   attachAll(driver);

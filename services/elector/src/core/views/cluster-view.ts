@@ -66,6 +66,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     ],
     failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter, servicesOfMaster(source)),
+    ...(charter.exclusions && { exclusions: charter.exclusions }),
     ...(charter.restart && { restart: charter.restart }),
   };
 }

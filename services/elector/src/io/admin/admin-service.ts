@@ -10,6 +10,7 @@ import {
   ListFailuresResponseSchema,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { objectionToServiceName } from '@koi/lib/base/name-pattern';
+import type { Exclusion } from '@koi/lib/protocol/exclusion';
 import { koiError } from '@koi/lib/rpc/errors';
 import { encodedOnce } from '@koi/lib/rpc/rpc-definition';
 import {
@@ -22,7 +23,7 @@ import {
 import type { Service } from '@koi/lib/server/caller';
 import { describeUnknownRunner } from '../../core/choice/choice-text.ts';
 import { incidentsOf } from '../../core/views/incident-views.ts';
-import { NAMES_MAX } from '../wire/wire-charter.ts';
+import { fingerprintCodec, NAMES_MAX } from '../wire/wire-charter.ts';
 import { callAuthorOf } from './call-author.ts';
 import { createClusterWatch } from './cluster-watch.ts';
 import { createEventWatch } from './event-watch.ts';
@@ -156,6 +157,8 @@ export function createAdminService(
     forgetService: order('forgetService', ({ service }) => {
       return { kind: 'forget-service', service: namedService(service) };
     }),
+    excludeHost: order('excludeHost', (request) => ({ kind: 'exclude', ...exclusionIn(request) })),
+    admitHost: order('admitHost', (request) => ({ kind: 'admit', ...exclusionIn(request) })),
     recoverRunner: order('recoverRunner', ({ runner }) => {
       return { kind: 'recover', runner: optionalName(runner, 'runner') };
     }),
@@ -172,6 +175,11 @@ export function createAdminService(
 function named(runner: string): string {
   if (runner !== '') return nameFromWire(runner, 'runner');
   throw koiError('REQUEST_INVALID', 'the request does not name a runner');
+}
+
+function exclusionIn({ host, key }: Exclusion): Exclusion {
+  if (host === '') throw koiError('REQUEST_INVALID', 'the request does not name a host');
+  return { host: nameFromWire(host, 'host'), key: fingerprintCodec.fromWire(key, 'key') };
 }
 
 function namedService(service: string): string {

@@ -13,6 +13,7 @@ import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
 import type { Input } from '../../core/facts/input.ts';
 import type { Body, Message } from '../../core/facts/message.ts';
 import { type Identity, messageToWire, type ResponseInit, requestFromWire } from '../wire/wire.ts';
+import type { ExcludedHosts } from './excluded-hosts.ts';
 import type { OutdatedPeers } from './outdated-peers.ts';
 import type { PeerBuilds } from './peer-builds.ts';
 import { outboxKind } from './peer-link.ts';
@@ -30,6 +31,7 @@ export interface StreamServiceOptions {
   readonly refusals: Pick<RefusalLog, 'note'>;
   readonly builds?: PeerBuilds;
   readonly outdated?: OutdatedPeers;
+  readonly excluded?: ExcludedHosts;
 }
 
 export interface PeerServiceOptions extends StreamServiceOptions {
@@ -48,7 +50,7 @@ export type PeerService = ReturnType<typeof createPeerService>;
  * reply and to end the streams.
  */
 export function createPeerService(options: PeerServiceOptions) {
-  const { self, clock, feed, refusals, electors, builds, outdated } = options;
+  const { self, clock, feed, refusals, electors, builds, outdated, excluded } = options;
   const callers = new Map<string, Stream>();
 
   /**
@@ -87,6 +89,7 @@ export function createPeerService(options: PeerServiceOptions) {
     const { caller } = context;
     let name = '';
     const take = (said: Message): void => {
+      noteRefusal(refusals, caller, () => excluded?.checkElector(name, said.body));
       const message = electors.includes(name) ? said : filterUnlistedMessage(said);
       if (message !== said) {
         const { kind } = said.body;

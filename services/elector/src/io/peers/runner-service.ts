@@ -25,7 +25,7 @@ export type RunnerAttachments = ReturnType<typeof createRunnerService>;
  * or refuse a runner. A newer assignment or acknowledgement replaces an unsent one.
  */
 export function createRunnerService(options: StreamServiceOptions) {
-  const { self, clock, feed, refusals, builds, outdated } = options;
+  const { self, clock, feed, refusals, builds, outdated, excluded } = options;
   /** Keyed by runner, group and session: two sessions of one runner are two streams until the core refuses one. */
   const attached = new Map<string, ServedStream<Response>>();
   // A space can separate the parts, because none of them contains one.
@@ -42,6 +42,7 @@ export function createRunnerService(options: StreamServiceOptions) {
     const newest = ofGroup.group === undefined ? PROTOCOL : GROUPS_PROTOCOL;
     checkOrigin(`runner ${runner}`, hello, self, newest);
     requireName(caller, 'runner', runner);
+    excluded?.checkRunner(runner);
     outdated?.check({ role: 'runner', name: runner }, hello.version);
     const key = keyOf(runner, session, ofGroup.group);
     const earlier = attached.get(key);
@@ -66,6 +67,7 @@ export function createRunnerService(options: StreamServiceOptions) {
       },
       onMessage({ message }) {
         if (attachment === undefined || message.case !== 'report') return;
+        excluded?.checkRunner(attachment.runner);
         feed({ kind: 'report', ...attachment, report: reportFromWire(message.value) });
       },
       onEnd(stream) {

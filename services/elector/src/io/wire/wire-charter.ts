@@ -12,6 +12,7 @@ import {
 } from '@koi/gen/koi/election/v1/charter_pb';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { HOMES_MAX } from '@koi/lib/protocol/bulletin';
+import { EXCLUSIONS_MAX, type Exclusion, FINGERPRINT_PATTERN } from '@koi/lib/protocol/exclusion';
 import {
   bootCodec,
   groupFromWire,
@@ -20,6 +21,7 @@ import {
   lostLeaseCodec,
   rareCount,
 } from '@koi/lib/protocol/wire-report';
+import { koiError } from '@koi/lib/rpc/errors';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, enumCodec, wallFromWire, wallToWire } from '@koi/lib/rpc/wire-value';
 import {
@@ -199,6 +201,23 @@ const restart = w.message('restart', {
   reviews: w.flag,
 } satisfies w.Table<Restart>);
 
+/** A key's fingerprint, which may be empty. */
+export const fingerprintCodec: w.Codec<string, string> = {
+  toWire: (key) => key,
+  fromWire(wire, field) {
+    if (wire === '' || FINGERPRINT_PATTERN.test(wire)) return wire;
+    throw koiError(
+      'REQUEST_INVALID',
+      `${field} must be a SHA-256 of 64 lower-case hexadecimal digits`,
+    );
+  },
+};
+
+const exclusions = w.listOf(
+  w.message('exclusion', { host: w.name, key: fingerprintCodec } satisfies w.Table<Exclusion>),
+  EXCLUSIONS_MAX,
+);
+
 /** The fields that only a group's view of the charter has. They are neither sent nor stored. */
 type DerivedField = 'otherMasters' | 'seenBy';
 
@@ -213,7 +232,7 @@ const whole = w.message('charter', {
   decisions: w.listOf(decisionCodec, EVENTS_MAX),
 } satisfies w.Table<
   Charter,
-  'groups' | 'homes' | 'groupEpoch' | 'restart' | 'reports' | DerivedField
+  'groups' | 'homes' | 'groupEpoch' | 'restart' | 'reports' | 'exclusions' | DerivedField
 >);
 
 export const charterCodec = {
@@ -224,6 +243,7 @@ export const charterCodec = {
     ),
     reports: reportsCodec.toWire(charter.reports ?? []),
     homes: homes.toWire(charter.homes ?? []),
+    exclusions: exclusions.toWire(charter.exclusions ?? []),
     groupEpoch: w.count.toWire(charter.groupEpoch ?? 0),
     ...(charter.restart && { restart: restart.toWire(charter.restart) }),
   }),
@@ -233,6 +253,9 @@ export const charterCodec = {
     ...(wire.homes.length > 0 && { homes: homes.fromWire(wire.homes, 'charter.homes') }),
     ...(wire.reports.length > 0 && {
       reports: reportsCodec.fromWire(wire.reports, 'charter.reports'),
+    }),
+    ...(wire.exclusions.length > 0 && {
+      exclusions: exclusions.fromWire(wire.exclusions, 'charter.exclusions'),
     }),
     ...(wire.restart && { restart: restart.fromWire(wire.restart) }),
     ...(wire.groupEpoch > 0n && {
