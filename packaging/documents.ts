@@ -223,8 +223,7 @@ const LIMITS: readonly (readonly [file: string, name?: string])[] = [
   ['services/runner/src/io/resident/agent-connection.ts'],
   ['services/runner/src/io/script/script-output.ts', 'LINE_MAX'],
   ['services/runner/src/io/script/script-report-files.ts'],
-  ['lib/src/config/config-file.ts'],
-  ['lib/src/config/config-source.ts'],
+  ['lib/src/config/yaml-parser.ts'],
   ['lib/src/tls/tls-files.ts', 'TLS_FILE_BYTES_MAX'],
   ['lib/src/protocol/client-list.ts'],
 ];
