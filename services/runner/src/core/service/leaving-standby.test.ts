@@ -14,3 +14,13 @@ test('D14: a standby that stays in sync stops its database after 3 s all the sam
     t.deepEqual(order(), []);
   t.deepEqual(order(), ['db stop']);
 });
+
+test('D14: a standby that has only reported its data also waits until it has left the set', (t) => {
+  const trial = Trial.standby(definition('db'));
+  trial.feed({ kind: 'status-wanted', service: 'db' });
+  const { run } = trial.script('db');
+  const reported = { data: '5.0' };
+  trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 91 }, reported });
+  t.deepEqual(begun(trial.assign({ target: 'stopped', master: 'b', confirms: true })), []);
+  t.deepEqual(begun(trial.assign({ target: 'stopped', master: 'b' })), ['db stop']);
+});

@@ -144,7 +144,8 @@ export class ScriptScheduler {
     return changed;
   }
 
-  readonly #replicates = (service: Service) => this.#replicas.has(service);
+  /** A standby of Redis reports only its data, until it has to seal for the first time. */
+  readonly #replicates = (service: Service) => service.hasData || this.#replicas.has(service);
 
   #setWanted(orders: Orders): void {
     const { level, environment } = orders;
