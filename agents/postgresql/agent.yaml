@@ -45,10 +45,10 @@ settings:
     example: 7
   may-lose:
     summary: |
-      the kinds of data whose loss in every switchover you accept; without this, koi refuses planned work that would
-      empty unlogged tables or drop logical slots
+      the kinds of data whose loss you accept; without this, koi refuses planned work that would empty unlogged tables
+      or drop logical slots, and is not READY while the commits of a role or a database do not wait for a standby
     type: choice
-    choices: [unlogged-tables, logical-slots]
+    choices: [unlogged-tables, logical-slots, asynchronous-commits]
     many: true
     example: unlogged-tables
   differs:

@@ -83,6 +83,8 @@ test('a cluster shows its roles and databases, running or stopped', async (t) =>
   sql("select pg_create_logical_replication_slot('feed', 'pgoutput')");
   sql('create unlogged table cache ()');
   t.deepEqual(risks(), ['unlogged-tables', 'logical-slots']);
+  sql('alter database shop set synchronous_commit = local');
+  t.deepEqual(risks(), ['unlogged-tables', 'logical-slots', 'asynchronous-commits']);
   sql('create role koi');
   t.deepEqual(found().koiNames, ['koi']);
   const handedBack =

@@ -24,6 +24,7 @@ import { classifyData, sizesOf, tryAccounts } from '../io/found-data.ts';
 import { namesIn, textOf } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
 import { withoutOwnRules } from './core/access-rules.ts';
+import { earlyCommitRisk } from './core/checks.ts';
 import { slotOf } from './core/server-settings.ts';
 import { listIn } from './core/setting-differences.ts';
 import { SETTINGS } from './core/syntax.ts';
@@ -44,7 +45,7 @@ import {
   versionIn,
 } from './server/places.ts';
 import { listenerOf } from './server/postmaster.ts';
-import { textsFrom } from './server/questions.ts';
+import { ASYNC_COMMIT_ROLE, textsFrom } from './server/questions.ts';
 import { environmentFileVariables } from './server/server-variables.ts';
 import type { Question } from './server/session.ts';
 import { storedRoles } from './server/stored-roles.ts';
@@ -159,6 +160,14 @@ async function dataIn(places: Places) {
   return isStandby ? { ...found, data: 'standby' as const } : found;
 }
 
+/** Returns the kinds of data that a failover would lose. A stopped server shows the settings of its roles only later. */
+async function risksOf(places: Places, { synchronous }: PostgresqlSettings) {
+  const question = textsFrom(ASYNC_COMMIT_ROLE);
+  // If a running server does not answer, the agent's dry run names the cause.
+  const roles = synchronous === 'off' ? [] : await ask(places, question).catch(() => []);
+  return [...(await risksIn(places.data, places.version)), ...roles.map(earlyCommitRisk)];
+}
+
 /** Returns listen_addresses and the line that sets it, or that the server listens only on loopback. */
 function bindIn(files: readonly string[]): Pick<FoundServer, 'bind' | 'bindPlace' | 'isLocalOnly'> {
   const roots = files.map((path) => ({ role: path, path, syntax: SETTINGS }));
@@ -206,7 +215,7 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
     variables: Object.keys(environmentFileVariables(configuration)),
     isParked: found.data === 'standby' && (await setting('primary_conninfo')) === '',
     archives: found.data === 'own' && ['on', 'always'].includes(await setting('archive_mode')),
-    ...(found.data === 'own' && { risks: await risksIn(directory, version) }),
+    ...(found.data === 'own' && { risks: await risksOf(places, settings) }),
     ...bindIn([file, join(directory, AUTO_FILE)]),
     // koi-setup installs missing programs.
     obstacle: hasServerProgram(bin) ? doubt : undefined,

@@ -142,10 +142,10 @@ test('a setting that waits for a restart is no mistake', async (t, version) => {
   t.deepEqual([standbyIn(snapshot).pending, complaintsIn(snapshot)], [['shared_buffers'], '']);
 });
 
-test('settings that give up a promise for some clients get a warning', async (t, version) => {
+test('settings that give up a promise for some clients are reported', async (t, version) => {
   t.regex(
     complaintsIn(await observe(t, { version, name: 'weak settings' }, B)),
-    /^all-commits-wait warning: the role batch has a synchronous_commit .*\nallows-writes warning: .*$/,
+    /^all-commits-wait failed: the role batch has a synchronous_commit .*\nallows-writes warning: .*$/,
   );
 });
 

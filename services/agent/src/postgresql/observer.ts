@@ -44,6 +44,7 @@ import { sourceOf } from './steps/configure.ts';
 import { hasPromotionBegun } from './steps/promote-server.ts';
 import { ownSlot } from './steps/slots.ts';
 import { hasOnlyArchiverLeft } from './steps/stop-server.ts';
+import { UnloggedRowsWatch } from './unlogged-rows-watch.ts';
 
 /**
  * How long the details are reused. The server reads all its configuration files for them, so it is asked less often.
@@ -95,6 +96,7 @@ export class PostgresObserver {
   readonly #replay = new ReplayWatch();
   readonly #recovery = new RecoveryWatch();
   readonly #links = new LinkWatch();
+  readonly #unloggedRows: UnloggedRowsWatch;
   /** Whether the server has answered the last status query. */
   #hasAnswered = false;
   /** Since when the server has not answered koi, and since when it has served nobody. */
@@ -111,6 +113,7 @@ export class PostgresObserver {
     this.#instance = instance;
     this.#probes = probes;
     this.#sessionless = new SessionlessView(instance);
+    this.#unloggedRows = new UnloggedRowsWatch(instance);
   }
 
   /** Takes a snapshot. `isThorough` also runs the probes, and adds the checks and chores that a status call needs. */
@@ -357,7 +360,9 @@ export class PostgresObserver {
       ...stuck.map(({ host }) => host),
       ...(lacksSlots ? [invocation.master?.name ?? ''] : []),
     ];
+    const searched = this.#unloggedRows.refresh(facts.serverStatus);
     await awaitFirstResults(this.#probes.refresh(facts, [...peers], urgent), invocation.isSealing);
+    await searched;
     if (!this.isSearchDue || server.kind !== 'primary') return;
     this.isSearchDue = false;
     await this.#probes.searchAgain([...peers], Math.min(SEARCH_MAX, invocation.timeLimit / 2));
@@ -391,6 +396,8 @@ export class PostgresObserver {
         ? instance.archiving.state && instance.refusedFile
         : undefined,
       unlogged: this.#probes.unlogged,
+      lacksUnloggedRows: this.#unloggedRows.areLacking(serverStatus),
+      mayLoseCommits: instance.settings.mayLose.includes('asynchronous-commits'),
       failoverSlots: this.#failoverSlots({ serverStatus, details }),
     };
     return [...postgresChecks(facts, details.configuration.readAt), ...this.#probes.checks];

@@ -33,7 +33,7 @@ function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFact
     .join('\n');
 }
 
-test('a subscription that does not wait for the standbys fails a check, and a role gets a warning', (t) => {
+test('a subscription or a role that does not wait for the standbys fails a check', (t) => {
   const asyncCommitSubscriptions = ['orders in the database shop'];
   t.is(unpassed({}), '');
   t.regex(
@@ -46,8 +46,11 @@ test('a subscription that does not wait for the standbys fails a check, and a ro
   );
   t.regex(
     unpassed({ asyncCommitRole: 'the role batch' }),
-    /^all-commits-wait warning: the role batch/,
+    /^all-commits-wait failed: the role batch .* asynchronous-commits .*may-lose/,
   );
+  t.regex(unpassed({ asyncCommitRole: '' }), /^all-commits-wait failed: every role/);
+  t.is(unpassed({ asyncCommitRole: 'the role batch' }, { mayLoseCommits: true }), '');
+  t.regex(unpassed({ asyncCommitSubscriptions }, { mayLoseCommits: true }), /failed: .*orders/);
   t.is(unpassed({ asyncCommitSubscriptions }, { commits: 'off' }), '');
 });
 

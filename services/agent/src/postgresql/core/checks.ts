@@ -46,6 +46,10 @@ export interface CheckedFacts {
   readonly failoverSlots: FailoverSlots | undefined;
   /** The unlogged tables and sequences. Only a primary looks for them, and only unless their loss is accepted. */
   readonly unlogged: Unlogged | undefined;
+  /** Whether this is a standby that may be promoted now, and that would then have empty unlogged tables. */
+  readonly lacksUnloggedRows?: boolean;
+  /** Whether the setting `may-lose` accepts the loss of commits that a role or a database does not let wait. */
+  readonly mayLoseCommits?: boolean;
   /** The file of an old primary that koi tries to archive in vain. */
   readonly refusedFile?: string | undefined;
 }
@@ -101,11 +105,19 @@ function subscriptionFault({ asyncCommitSubscriptions }: Configuration): string 
   );
 }
 
-function roleWarning({ asyncCommitRole }: Configuration): string | undefined {
+/** Describes the loss by the `asyncCommitRole` of a server. */
+export function earlyCommitRisk(who: string) {
+  return {
+    kind: 'asynchronous-commits',
+    text: `${who || 'every role'} has a synchronous_commit setting that can lose confirmed commits in a failover`,
+    remedy: "reset that setting with ALTER ROLE or ALTER DATABASE (psql's \\drds lists all)",
+  };
+}
+
+function roleFault({ asyncCommitRole }: Configuration): string | undefined {
   if (asyncCommitRole === null) return undefined;
-  const remedy = 'Unless this is intended, reset that setting';
-  const who = asyncCommitRole || 'every role';
-  return `${who} has a synchronous_commit setting that can lose confirmed commits in a failover. ${remedy}`;
+  const { kind, text, remedy } = earlyCommitRisk(asyncCommitRole);
+  return `${text}: ${remedy}, ${howToAccept(kind)}`;
 }
 
 export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
@@ -147,11 +159,12 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
   },
   {
     name: 'all-commits-wait',
-    // Somebody has chosen the setting of a role. A subscription loses rows by default.
-    isWarning: ({ configuration }) => configuration.asyncCommitSubscriptions.length === 0,
     applies: ({ commits }) => commits !== 'off',
-    failure: ({ configuration }) => {
-      const texts = [subscriptionFault(configuration), roleWarning(configuration)];
+    failure: ({ configuration, mayLoseCommits }) => {
+      const texts = [
+        subscriptionFault(configuration),
+        mayLoseCommits ? undefined : roleFault(configuration),
+      ];
       return texts.filter((text) => text !== undefined).join('. ') || undefined;
     },
   },
@@ -171,6 +184,15 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
         `Run ALTER TABLE ... SET LOGGED, ${acceptance}`
       );
     },
+  },
+  {
+    // The report of the election quotes this. The old primary's warning may be gone by then.
+    name: 'has-unlogged-rows',
+    isWarning: true,
+    applies: ({ lacksUnloggedRows }) => lacksUnloggedRows === true,
+    failure: () =>
+      'if this host becomes the master, its unlogged tables will be empty. ' +
+      'Only the last primary has their rows, and only if it has stopped cleanly',
   },
   {
     name: 'allows-writes',

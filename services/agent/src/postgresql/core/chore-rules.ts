@@ -27,6 +27,8 @@ export interface ChoreFacts {
   /** The standbys' connections whose role was dropped, although there is a role koi again. */
   readonly orphans: readonly number[];
   readonly hasStandbySignal: boolean;
+  /** koi has saved the rows of unlogged tables here, when a cleanly stopped primary became a standby. */
+  readonly hasSavedRows: boolean;
   readonly slots: readonly Slot[];
   /** The slots that the server had as a standby, if it has been the primary since. */
   readonly standing: readonly string[] | undefined;
@@ -56,15 +58,16 @@ function followedMaster({
   return receiver?.isStreaming && source?.epoch === master?.epoch ? master : undefined;
 }
 
-/**
- * Returns the slots that an old primary had as a standby, once its successor accepts writes. Until then it may be
- * promoted again, and the result is undefined.
- */
-function standingSlots(facts: ChoreFacts): readonly string[] | undefined {
+/** Whether this standby follows a master that accepts writes. Until then, an old primary may be promoted again. */
+function isReplaced(facts: ChoreFacts): boolean {
   const master = followedMaster(facts);
   const { epoch = 0 } = clusterIdentityIn(facts.invocation.value) ?? {};
-  const isReplaced = master && epoch >= (master.promotedIn ?? master.epoch);
-  return isReplaced ? facts.standing : undefined;
+  return master !== undefined && epoch >= (master.promotedIn ?? master.epoch);
+}
+
+/** Returns the slots that an old primary had as a standby, once it is replaced. */
+function standingSlots(facts: ChoreFacts): readonly string[] | undefined {
+  return isReplaced(facts) ? facts.standing : undefined;
 }
 
 /** Returns the slots for which the slot rules choose the move `wanted`, each with the rule's name. */
@@ -96,6 +99,8 @@ export const CHORE_RULES = {
   'lists-slots': (facts) => isMaster(facts) && facts.standing === undefined,
   'drops-old-slots': (facts) => standingSlots(facts) && spareSlots(facts, 'drop-old'),
   'drops-unused-slots': (facts) => spareSlots(facts, 'drop-unused')[0],
+  // They no longer fit the other data.
+  'drops-saved-rows': (facts) => facts.hasSavedRows && (isMaster(facts) || isReplaced(facts)),
   'claims-its-slot': ({ server, receiver, reachesMaster, usesSlot, source }) => {
     const mayLackIt = usesSlot && server !== 'silent' && receiver === undefined;
     return mayLackIt && reachesMaster && source?.epoch !== undefined && source.host;
@@ -136,6 +141,7 @@ export const HOUSEKEEPING: readonly ChoreName[] = [
   'drops-old-slots',
   'drops-unused-slots',
   'drops-former-slot',
+  'drops-saved-rows',
   'releases-archived-wal',
 ];
 

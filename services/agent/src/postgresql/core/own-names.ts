@@ -1,7 +1,9 @@
 // The files that PostgreSQL and koi make in a data directory. Copies, rewinds and upgrades share this list.
 const HEX = '[0-9A-F]';
 const RELATION = /(t\d+_)?\d+(_fsm|_vm|_init)?(\.\d+)?/.source;
-const OF_A_DATABASE = `(${RELATION}|PG_VERSION|pg_filenode\\.map(\\.tmp)?|pg_internal\\.init(\\.\\d+)?)`;
+/** koi saves the rows of unlogged tables there. */
+const SAVED_ROWS = `pgsql_tmp\\.koi(/${RELATION})?`;
+const OF_A_DATABASE = `(${RELATION}|${SAVED_ROWS}|PG_VERSION|pg_filenode\\.map(\\.tmp)?|pg_internal\\.init(\\.\\d+)?)`;
 const WAL_FILE = `(${HEX}{24}(\\.partial|\\.${HEX}{8}\\.backup)?|${HEX}{8}\\.history)`;
 
 /** PostgreSQL's backups leave out files with such names. The agent's disk probe uses that. */

@@ -26,6 +26,8 @@ export interface Control {
   readonly hasChecksums: boolean;
   readonly segmentBytes: number;
   readonly pageBytes: number;
+  /** The last number that an index of an unlogged table has taken in place of a position in the WAL. */
+  readonly unloggedCounter: bigint;
 }
 
 /** Parses the output of pg_controldata. Returns undefined if it lacks the system identifier or the last checkpoint. */
@@ -63,6 +65,7 @@ export function parseControlData(text: string): Control | undefined {
     hasChecksums,
     segmentBytes: Number(fields.get('Bytes per WAL segment')),
     pageBytes: Number(fields.get('WAL block size')),
+    unloggedCounter: offsetOf(fields.get('Fake LSN counter for unlogged rels')) ?? 0n,
   };
 }
 

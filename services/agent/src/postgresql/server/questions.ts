@@ -205,6 +205,12 @@ export interface ServerFacts {
 
 const WAITING = `(${WAITING_VALUES.join('|')})`;
 
+/** Names a role or a database whose own synchronous_commit does not wait for a standby's disk. Empty: all roles. */
+export const ASYNC_COMMIT_ROLE = `select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole,
+          'the database ' || datname)
+        from pg_db_role_setting left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
+        where line ~* '^synchronous_commit=(?!${WAITING}$)' limit 1`;
+
 /**
  * Selects the file on which archiving is stuck. The server counts no failure if its command hangs, is killed or does
  * not exist. Then only the age of the waiting file shows it.
@@ -229,10 +235,7 @@ export const STATE: Question<State> = {
       'unarchived', (${UNARCHIVED}),
       'gap', (select min(split_part(line, '=', 2)) from pg_roles, unnest(rolconfig) as line
         where rolname = 'koi' and starts_with(line, '${GAP_SETTING}=')),
-      'asyncCommitRole', (select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole,
-          'the database ' || datname)
-        from pg_db_role_setting left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
-        where line ~* '^synchronous_commit=(?!${WAITING}$)' limit 1),
+      'asyncCommitRole', (${ASYNC_COMMIT_ROLE}),
       'asyncCommitSubscriptions', (select json_agg(format('%I in the database %I', subname, datname) order by subname)
         from pg_subscription join pg_database on pg_database.oid = subdbid
         where subenabled and subsynccommit !~* '^${WAITING}$'),

@@ -33,6 +33,8 @@ type RunFile =
   /** The segments that this server must not take from the archive, one in each line. */
   | 'forks'
   | typeof USES_ARCHIVE
+  /** A promotion with the saved rows of unlogged tables has failed. */
+  | 'rows-failed'
   /** As for every database: io/copy-count.ts. */
   | 'copies'
   | 'flags'

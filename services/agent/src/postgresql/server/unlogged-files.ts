@@ -1,6 +1,6 @@
 // Finds unlogged tables and sequences by their files, so that the agent needs no connection to a user's database.
 import { opendir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { namesIn } from '../../io/owned-files.ts';
@@ -34,25 +34,35 @@ async function hasInitFork(directory: string, cleared: Map<string, number>): Pro
   return false;
 }
 
-/**
- * Returns the OIDs of the databases that have unlogged tables or sequences, judging by their files. In tablespaces only
- * the directories of this major version count.
- */
-export async function databasesWithUnlogged(
-  data: string,
-  version: number,
-): Promise<readonly string[]> {
+/** Returns the directories of all databases. In tablespaces only those of this major version count. */
+export function databaseDirectories(data: string, version: number): readonly string[] {
   const spaces = namesIn(join(data, 'pg_tblspc')).flatMap((link) => {
     const space = join(data, 'pg_tblspc', link);
     const own = namesIn(space).filter((name) => name.startsWith(`PG_${version}_`));
     return own.map((name) => join(space, name));
   });
+  return [join(data, 'base'), ...spaces].flatMap((space) =>
+    namesIn(space)
+      .filter((name) => /^\d+$/.test(name))
+      .map((name) => join(space, name)),
+  );
+}
+
+/** Returns those names in a database's directory that a recovery deletes: all forks of unlogged relations but `init`. */
+export function unloggedAmong(names: readonly string[]): readonly string[] {
+  const all = new Set(names);
+  return names.filter((name) => all.has(`${/^(\d+)(_fsm|_vm)?(\.\d+)?$/.exec(name)?.[1]}_init`));
+}
+
+/** Returns the OIDs of the databases that have unlogged tables or sequences, judging by their files. */
+export async function databasesWithUnlogged(
+  data: string,
+  version: number,
+): Promise<readonly string[]> {
   const found = new Set<string>();
   const cleared = new Map<string, number>();
-  for (const space of [join(data, 'base'), ...spaces]) {
-    for (const database of namesIn(space).filter((name) => /^\d+$/.test(name)))
-      if (await hasInitFork(join(space, database), cleared)) found.add(database);
-  }
+  for (const directory of databaseDirectories(data, version))
+    if (await hasInitFork(directory, cleared)) found.add(basename(directory));
   withoutFork = cleared;
   return [...found];
 }

@@ -16,6 +16,7 @@ import { unarchivedFiles } from '../server/archive-marks.ts';
 import type { Instance } from '../server/instance.ts';
 import type { ServerFacts } from '../server/questions.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
+import { dropSavedRows, hasSavedFiles } from '../server/saved-rows.ts';
 import { admitPeers, dueRewrite } from './admit.ts';
 import { archiveAsStandby, keepUnarchivedWal } from './archive.ts';
 import { correctConfiguration, dueCorrection, sourceOf } from './configure.ts';
@@ -93,6 +94,7 @@ async function readFacts(
     ),
     orphans: details?.role ? sendersOfOtherRoles(instance, serverStatus, 'dropped') : [],
     hasStandbySignal: existsSync(instance.inData('standby.signal')),
+    hasSavedRows: hasSavedFiles(instance.places),
     slots: details?.slots ?? [],
     standing: await readFor('lists-slots', () => readStandingSlots(instance)),
     usesSlot: ownSlot(instance) !== undefined,
@@ -146,6 +148,10 @@ function choreHandlersOf(
     'lists-slots': () => createDurably(instance.inData(STANDING_SLOTS)),
     'drops-old-slots': (task, slots) => dropOldSlots(instance, slots, task),
     'drops-unused-slots': (task, slot) => dropSlot(instance, slot, task),
+    'drops-saved-rows': async (task) => {
+      await dropSavedRows(instance.places);
+      task.say('dropped the saved rows of unlogged tables, because the database has changed since');
+    },
     'claims-its-slot': (task, host) => claimSlot(instance, host, task),
     'drops-former-slot': (task, { host, slot }) => dropFormerSlot(instance, host, slot, task),
     'uses-the-archive': async () => instance.run.write(USES_ARCHIVE),

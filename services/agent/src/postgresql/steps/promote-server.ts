@@ -25,8 +25,9 @@ import { readTimelineOnDisk } from '../server/wal-files.ts';
 import { admitPeers } from './admit.ts';
 import { archivedTimelines, archiveSettingsOf } from './archive-commands.ts';
 import { valueAfterReload } from './configure.ts';
+import { OWN_WAL_ONLY, promoteWithRows, rowsForPromotion } from './keep-unlogged.ts';
 import { recordStandingSlots, STANDING_SLOTS } from './slots.ts';
-import { launch } from './start-server.ts';
+import { argumentsOf, launch } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
 /** The delay of the first checkpoint after a promotion. The standbys come first, because clients wait for them. */
@@ -251,6 +252,32 @@ async function signalPromotion(instance: Instance, task: Task): Promise<void> {
 }
 
 /**
+ * Promotes the standby by a restart if koi has saved the rows of its unlogged tables, and returns whether it has. Until
+ * the last step, the server accepts no client. So a call that is interrupted before leaves a stopped server, which koi
+ * starts as a standby again.
+ */
+async function restartWithRows(
+  instance: Instance,
+  serverStatus: ServerStatus | undefined,
+  task: Task,
+): Promise<boolean> {
+  const { run, data, invocation } = instance;
+  const saved = await rowsForPromotion(instance);
+  if (saved === undefined) return false;
+  if (!(await task.hasLease())) throw new Declined('its lease expired before the promotion');
+  const { commandLine } = run;
+  await stopServer(instance, { timeout: invocation.timeLimit / 3, serverStatus }, task);
+  const alone = argumentsOf(data, new Map([...commandLine, ...OWN_WAL_ONLY]));
+  await promoteWithRows(instance, saved, alone, task);
+  // A5: this start makes the server writable.
+  if (!(await task.hasLease())) throw new Error('its lease expired during the promotion');
+  await launch(instance, new Map([...commandLine, ['hot_standby', 'on']]), task);
+  const server = instance.postmaster?.id;
+  if (server !== undefined) run.setFlags({ promotion: { server, isSignalled: true } });
+  return true;
+}
+
+/**
  * Promotes the standby, or continues an interrupted promotion. It takes `timeline`, or a later one if the archive has
  * that. In a planned switchover it may first restart the server with lower settings. Waits at most half a second after
  * the signal, so the server may not accept writes yet. Rejects with `Declined` if, for example, the lease has ended.
@@ -263,7 +290,10 @@ export async function promoteServer(
 ): Promise<void> {
   const begun = promotionOf(instance);
   // A new standby.signal would outlast a promotion that has removed it already.
-  if (begun === undefined) await prepare(instance, facts, timeline, task);
+  if (begun === undefined) {
+    await prepare(instance, facts, timeline, task);
+    if (await restartWithRows(instance, facts.serverStatus, task)) return;
+  }
   if (!begun?.isSignalled) await signalPromotion(instance, task);
   void checkpointSoon(instance);
   // The server removes standby.signal when it is nearly promoted. Questions before that would only take time from it.

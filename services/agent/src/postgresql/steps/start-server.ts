@@ -43,6 +43,7 @@ import { socketOf } from '../server/settings.ts';
 import { admitPeers } from './admit.ts';
 import { keepUnarchivedWal } from './archive.ts';
 import { follow, writeConfiguration } from './configure.ts';
+import { saveUnloggedRows } from './keep-unlogged.ts';
 import { returnSavedWal } from './saved-wal.ts';
 import { killServer, removePidFile } from './stop-server.ts';
 import { tidyWalOnDisk } from './tidy-wal.ts';
@@ -308,6 +309,7 @@ export async function startStandby(
   const settings = await prepareStart(instance, task);
   await tidyWalOnDisk(instance, task);
   await returnSavedWal(instance, task);
+  await saveUnloggedRows(instance, task);
   // A chore releases this WAL, even if koi cannot archive it.
   keepUnarchivedWal(instance, unarchivedFiles(instance).length > 0);
   await follow(instance, undefined, source, task);

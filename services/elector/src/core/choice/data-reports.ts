@@ -7,6 +7,7 @@ import type { DataReason, DataReport } from '../facts/failover.ts';
 import { CHOICE_RULES } from '../facts/rule-names.ts';
 import type { RuleInput } from './rule-input.ts';
 import { NO_DATA, serviceOf } from './seal-answers.ts';
+import { lacksRows } from './unlogged-rows.ts';
 
 /** While one of these checks does not pass, a primary confirms writes that a standby in sync may never get. */
 const LOSS_CHECKS: readonly string[] = [
@@ -55,6 +56,7 @@ function reportOf(
   if (open !== undefined) return report('failed-check', open.name);
   const digests = after?.digests ?? '';
   const reason = reasonByPolicy(set, digests);
+  if (lacksRows(after) && reason !== 'asynchronous') return report('unlogged-tables');
   // Files that were handed over in order are whole, whatever they contain.
   const givesUpSome = digests.includes(' may-lose=') && !isOfFiles(digests);
   return report(givesUpSome && reason !== 'asynchronous' ? 'may-lose' : reason);

@@ -19,7 +19,7 @@ function hasStarted({ state, mode }: Report): boolean {
 }
 
 /** Returns the last master, unless an administrator has given it up since. */
-function unreplacedMaster({ charter }: RuleInput): string | undefined {
+export function unreplacedMaster({ charter }: RuleInput): string | undefined {
   const index = charter.decisions.findLastIndex(({ rule }) => CHOICE_RULES.has(rule));
   const name = charter.decisions[index]?.subject;
   const isGivenUp = charter.decisions

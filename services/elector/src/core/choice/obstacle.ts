@@ -14,6 +14,7 @@ import type { Choice } from './rules.ts';
 import type { SealRequest } from './seal-request.ts';
 import { mayReplicate, owesSealAfterDecline } from './sealed-data.ts';
 import { describeArrival } from './service-homes.ts';
+import { awaitedRows } from './unlogged-rows.ts';
 
 export interface ObstacleInput extends RuleInput {
   /** When this leader began to decide, after its first commit. */
@@ -52,7 +53,8 @@ export function obstacle(input: ObstacleInput): Waiting | undefined {
   }
   const arrival = describeArrival(input.charter);
   if (arrival !== undefined) return { rule: 'service-moves', text: arrival, until: NEVER };
-  const waited = firstStart(input) ?? awaitedTarget(input) ?? awaitedLastMaster(input);
+  const waited =
+    firstStart(input) ?? awaitedTarget(input) ?? awaitedLastMaster(input) ?? awaitedRows(input);
   if (waited !== undefined) return waited;
   const promoted = stillPromoted(input, input.gone);
   if (promoted === undefined) return awaitedData(input);

@@ -34,7 +34,7 @@ export type Candidate = ReportedEntry & {
   readonly lacks: readonly string[];
   /** Whether its takeover would take longer than the limit. */
   readonly isSlow: boolean;
-  /** M18: whether it is the last master, and all hosts have been down since. */
+  /** M18: whether it is the last master, and all hosts have been down since, so only it may have some data. */
   readonly isOnlyCurrent?: boolean;
 };
 

@@ -13,6 +13,7 @@ export const LOSS_BY_REASON = {
   asynchronous: 'possible',
   'copied-files': 'possible',
   'failed-check': 'possible',
+  'unlogged-tables': 'possible',
   'not-replicated': 'possible',
   'accept-loss': 'accepted',
   'may-lose': 'accepted',

@@ -124,6 +124,7 @@ const ROWS: readonly (readonly [
     'copied-files',
   ],
   ['some commits have not waited', {}, failing('all-commits-wait'), 'failed-check'],
+  ['the new master lacks the unlogged rows', {}, failing('has-unlogged-rows'), 'unlogged-tables'],
   ['some tables are given up', {}, { digests: 'agent=aaaa may-lose=bbbb' }, 'may-lose'],
   ['a loss was accepted', AFTER_LOSS, {}, 'accept-loss', 'accept-loss'],
   ['a loss was accepted for a named host', AFTER_LOSS, {}, 'accept-loss', 'promote'],

@@ -33,6 +33,9 @@ const TEXTS: Readonly<Record<DataReason, (about: Circumstances) => string>> = {
   'failed-check': ({ from, check }) =>
     `some writes may be missing, because the check ${check} had not passed on ${from}. ` +
     `The log of koi-runner on ${from} says which data that concerns`,
+  'unlogged-tables': ({ to }) =>
+    `the unlogged tables are empty now, because ${to} did not have their rows: only a primary that has stopped ` +
+    'cleanly keeps them. The other tables have all confirmed commits',
   'not-replicated': ({ from, to }) =>
     `koi does not replicate its data, and so cannot tell whether ${to} has all that ${from} had`,
   'accept-loss': ({ to }) => `LOSS ACCEPTED: the commits that ${to} did not have are lost. ${LOOK}`,
