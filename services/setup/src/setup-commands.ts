@@ -9,7 +9,7 @@ import { Argument, Option } from 'commander';
 import { registerAddService } from './adding/adding-commands.ts';
 import { registerApply } from './applying/applying-commands.ts';
 import { registerCopyConfig } from './configuration/configuration-commands.ts';
-import { DRY_RUN, REACH, STEPS, USER } from './hosts/setup-options.ts';
+import { DRY_RUN, REACH, SHORTEN_DELAY, STEPS, USER } from './hosts/setup-options.ts';
 import { registerHandBack } from './leaving/leaving-commands.ts';
 import { registerRebuildStandby } from './rebuilding/rebuilding-commands.ts';
 import { registerRestoreFiles } from './restoring/restoring-commands.ts';
@@ -161,7 +161,7 @@ Files that may contain secrets are not downloaded.`)
     )
     .option('--delete', 'also remove services that are not in the source directory')
     .option('--yes', 'do not ask for confirmation')
-    .addOptions(STEPS)
+    .addOptions([SHORTEN_DELAY, ...STEPS])
     .details(`
 Every host checks the services before any of them takes effect. Services listed
 in a host's runner.differs are not changed on that host.`)

@@ -1,11 +1,9 @@
 // Describes the commands that keep a cluster in a directory.
 import type { KoiCommand } from '@koi/lib/terminal/koi-command';
 import { Option } from 'commander';
-import { REACH, TIMEOUT } from '../hosts/setup-options.ts';
+import { REACH, repeated, SHORTEN_DELAY, TIMEOUT } from '../hosts/setup-options.ts';
 
 const DIRECTORY = 'the directory with cluster.yaml and services';
-
-const repeated = (name: string, earlier: readonly string[] = []) => [...earlier, name];
 
 /** The options from which the plan follows. `diff` and `apply` have the same, so that they show the same plan. */
 const PLANNING = [
@@ -21,6 +19,7 @@ const PLANNING = [
     '--create <name>',
     'create this database or cluster although another one exists (repeatable)',
   ).argParser(repeated),
+  SHORTEN_DELAY,
   ...REACH,
 ];
 

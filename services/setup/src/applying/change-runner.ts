@@ -258,6 +258,7 @@ async function runCommand(change: Change, context: Context): Promise<unknown> {
       await copyTree(executor, session, description.origin, tree, {
         ...reachOf(context),
         yes: true,
+        shortenDelay: goal.shortenDelay,
         scope: { changed, removed },
       });
       // The verdict is worse on purpose without a removed database, and until a restart has applied the new settings.

@@ -30,6 +30,7 @@ export interface PlanOptions extends SurveyOptions {
   readonly package?: string;
   readonly remove?: readonly string[];
   readonly create?: readonly string[];
+  readonly shortenDelay?: readonly string[];
 }
 
 /** What the user wants. */
@@ -55,7 +56,7 @@ async function digestOf(file: string): Promise<string> {
 
 /** Reads the directory and the package, and checks them against the command line. */
 export async function readGoal(directory: string | undefined, options: PlanOptions): Promise<Goal> {
-  const { remove = [], create = [] } = options;
+  const { remove = [], create = [], shortenDelay = [] } = options;
   if (
     directory === undefined &&
     (options.package === undefined || remove.length + create.length > 0)
@@ -77,7 +78,7 @@ export async function readGoal(directory: string | undefined, options: PlanOptio
       'delete it there first',
     );
   const packageDigest = options.package === undefined ? undefined : await digestOf(options.package);
-  return { description, packageDigest, remove, create };
+  return { description, packageDigest, remove, create, shortenDelay };
 }
 
 /** Adds an obstacle if somebody is at work on the cluster. An interrupted change may have left maintenance on. */

@@ -59,6 +59,8 @@ export interface Plan {
   readonly changes: readonly Change[];
   /** The differences that `apply` leaves as they are, each as a sentence. */
   readonly kept: Names;
+  /** The data that the changes destroy, each as a sentence. */
+  readonly losses: Names;
   readonly obstacles: readonly Obstacle[];
 }
 
@@ -68,12 +70,14 @@ export interface Wishes {
   readonly packageDigest: string | undefined;
   readonly remove: Names;
   readonly create: Names;
+  readonly shortenDelay: Names;
 }
 
 export function joinPlans(...plans: readonly Partial<Plan>[]): Plan {
   return {
     changes: plans.flatMap(({ changes = [] }) => changes),
     kept: plans.flatMap(({ kept = [] }) => kept),
+    losses: plans.flatMap(({ losses = [] }) => losses),
     obstacles: plans.flatMap(({ obstacles = [] }) => obstacles),
   };
 }

@@ -7,9 +7,10 @@ import { tidyPath } from '@koi/lib/services/file-directories';
 import { listIn } from '@koi/lib/services/host-inventory';
 import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { namesOf } from '../adding/service-recipe.ts';
+import { delayCuts } from '../hosts/replica-delays.ts';
 import { differingServices, type FileChange } from '../hosts/tree-changes.ts';
 import { type ClusterState, type FoundHost, unitsOf } from './cluster-state.ts';
-import type { Service, WantedService } from './description.ts';
+import type { Description, Service, WantedService } from './description.ts';
 import { isMaster, joinPlans, obstructed, type Plan, type Wishes } from './plan.ts';
 
 /** A host whose services are compared with the description. */
@@ -103,6 +104,22 @@ export function guardChange(
       );
   }
   return {};
+}
+
+/** Names each delay of a replica that becomes shorter, and returns an obstacle unless the user has asked for that. */
+export function guardDelays(
+  { tree }: Description,
+  host: Holder,
+  { shortenDelay }: Wishes,
+): Partial<Plan> {
+  const cuts = delayCuts(host.name, tree, host.tree, differingServices(host.wanted.differs));
+  return {
+    losses: cuts.map(({ cause }) => cause),
+    obstacles: (shortenDelay.includes(host.name) ? [] : cuts).map(({ cause, remedy }) => ({
+      cause,
+      remedy,
+    })),
+  };
 }
 
 /** Returns an obstacle for each of a service's units that a host lacks. */

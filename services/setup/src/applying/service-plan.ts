@@ -23,6 +23,7 @@ import { addressesOnlyIn, planRestarts } from './restart-plan.ts';
 import {
   guardChange,
   guardCreation,
+  guardDelays,
   guardFiles,
   guardPassive,
   guardUnits,
@@ -204,6 +205,7 @@ export function planServices(description: Description, state: ClusterState, wish
   return joinPlans(
     { kept },
     ...services.map((service) => guardChange(service, holders, cluster, wishes)),
+    ...holders.map((host) => guardDelays(description, host, wishes)),
     ...services.map((service) => guardUnits(service, state)),
     ...holders.map((host) => guardFiles(host, [...changed, ...additions.map(({ name }) => name)])),
     ...planAdditions(found, wishes),

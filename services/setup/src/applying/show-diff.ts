@@ -15,7 +15,7 @@ function hasDrift({ changes, kept, obstacles }: Plan): boolean {
 
 /** Returns the plan as programs get it. */
 export function answerOf(plan: Plan) {
-  const { changes, kept, obstacles } = plan;
+  const { changes, kept, losses, obstacles } = plan;
   return {
     drift: hasDrift(plan),
     effect: worstOf(changes.map(({ effect }) => effect)),
@@ -27,12 +27,13 @@ export function answerOf(plan: Plan) {
       files,
     })),
     kept,
+    losses,
     obstacles,
   };
 }
 
 export function pageOf(plan: Plan): Page {
-  const { changes, kept } = plan;
+  const { changes, kept, losses } = plan;
   const count = changes.length === 1 ? '1 change' : `${changes.length} changes`;
   return [
     ...changes.flatMap(({ title, effect, files }, index) => [
@@ -44,6 +45,7 @@ export function pageOf(plan: Plan): Page {
     ...kept.map((text) => span(`kept: ${text}`, 'warning')),
     changes.length > 0 &&
       `${count}. The most that clients notice: ${EFFECTS[answerOf(plan).effect]}`,
+    ...losses.map((text) => span(`loss of data: ${text}`, 'bad')),
     !hasDrift(plan) && 'no differences',
   ];
 }

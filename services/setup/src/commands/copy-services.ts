@@ -24,6 +24,7 @@ import { diffOfFile } from '../hosts/file-diff.ts';
 import { commandOn, interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { hostHeldForUpgrade, troubleOn } from '../hosts/host-readiness.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
+import { delayCuts } from '../hosts/replica-delays.ts';
 import {
   activationSteps,
   type ServiceSource,
@@ -33,6 +34,7 @@ import {
   surplusOf,
   surveyCopy,
 } from '../hosts/service-copy.ts';
+import { faultsOn, formatTrial, parseTrial, type ServiceTrial } from '../hosts/service-trial.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
@@ -53,9 +55,11 @@ interface CopyOptions extends SurveyOptions {
   readonly delete?: boolean;
   readonly from?: string;
   readonly yes?: boolean;
+  /** The delayed replicas whose delay may become shorter. */
+  readonly shortenDelay?: readonly string[];
   /**
    * For `apply`: the copy removes only the `removed` services, skips the hosts that do not differ, and stops if the
-   * verdict gets worse, or names one of the `changed` services on a standby.
+   * verdict gets worse, or finds a new fault of the `changed` services on a standby.
    */
   readonly scope?: { readonly changed: readonly string[]; readonly removed: readonly string[] };
 }
@@ -195,8 +199,8 @@ function requireCopyableCluster(seen: Survey): Cluster {
 interface Target {
   readonly host: Member;
   readonly live: ServiceTree;
-  /** The digest of the services that an earlier command has copied there, and has not seen work. Empty: none. */
-  readonly unwatched: string;
+  /** The services that an earlier command has copied there, and has not seen work. */
+  readonly unwatched: ServiceTrial | undefined;
 }
 
 /** Returns the hosts that get the services, the masters last, with what they have now. */
@@ -211,11 +215,8 @@ function findTargets(executor: Executor, seen: Survey, cluster: Cluster, source:
     .toSorted((one, other) => roles(one) - roles(other));
   return Promise.all(
     hosts.map(async (host): Promise<Target> => {
-      const [live, unwatched] = await Promise.all([
-        executor.download(host),
-        executor.unwatched(host),
-      ]);
-      return { host, live, unwatched };
+      const [live, note] = await Promise.all([executor.download(host), executor.unwatched(host)]);
+      return { host, live, unwatched: parseTrial(note) };
     }),
   );
 }
@@ -263,9 +264,29 @@ function withinScope(
   const narrowed = { ...source, kept };
   const targets = all.filter(
     ({ host: { name, config }, live, unwatched }) =>
-      unwatched !== '' || compareTrees(tree, live, skippedOn(name, config, narrowed)).size > 0,
+      unwatched !== undefined ||
+      compareTrees(tree, live, skippedOn(name, config, narrowed)).size > 0,
   );
   return { source: narrowed, targets };
+}
+
+/** Throws if the copy would shorten the delay of a replica that the user has not named. Returns the other losses. */
+function requireDelaysKept(
+  targets: readonly Target[],
+  { source, tree }: ServicesToCopy,
+  { shortenDelay = [] }: CopyOptions,
+): readonly string[] {
+  const cuts = targets.flatMap(({ host: { name, config }, live }) =>
+    delayCuts(name, tree, live, skippedOn(name, config, source)),
+  );
+  const unwanted = cuts.filter(({ host }) => !shortenDelay.includes(host));
+  if (unwanted.length === 0) return cuts.map(({ cause }) => cause);
+  throw refused(
+    ['koi has copied nothing, because of this change:', ...unwanted.map(({ cause }) => cause)].join(
+      '\n',
+    ),
+    ...new Set(unwanted.map(({ remedy }) => remedy)),
+  );
 }
 
 async function planCopy(
@@ -282,6 +303,7 @@ async function planCopy(
   const { source, targets } = scope
     ? withinScope(all, offer, scope.removed)
     : { ...offer, targets: all };
+  const cuts = requireDelaysKept(targets, { ...offer, source }, options);
   const deletes = scope ? scope.removed.length > 0 : options.delete === true;
   const surplus = targets.map(({ host }) => ({
     host,
@@ -301,6 +323,10 @@ async function planCopy(
   const agents = new Set(copies.flatMap((copy) => copy.agents).toSorted());
   const digest = offer.digest ?? (await executor.digest(via, [source.directory, ...agents]));
   const names = targets.map(({ host }) => host.name);
+  const resumed = all.flatMap(({ host, unwatched }) => (unwatched ? host.name : []));
+  const olderFaults = all.flatMap(
+    ({ host, unwatched }) => unwatched?.olderFaults ?? faultsOn(cluster, host.name),
+  );
   const gate = (index: number): readonly Step[] => {
     if (!scope || index === names.length - 1) return [];
     const hosts = all
@@ -308,7 +334,7 @@ async function planCopy(
       .filter((name) => !names.slice(index + 1).includes(name));
     return [
       awaitVerdict(via, cluster, names[index] ?? '', {
-        tried: { services: scope.changed, hosts },
+        tried: { services: scope.changed, hosts, resumed, olderFaults },
         mayWorsen: deletes,
       }),
     ];
@@ -316,6 +342,7 @@ async function planCopy(
   return [
     ...(scope ? [] : describeTargets(targets, offer, options)),
     ...(asks ? [] : risks.map(remark)),
+    ...cuts.map(remark),
     ...[...absent]
       .filter(([name]) => cluster.runners.some((one) => one.name === name))
       .map(([name, why]) => remark(`skips ${name}: ${why}`)),
@@ -364,8 +391,8 @@ interface Watch {
   readonly before: Cluster;
   /** The digest of the services and agents that are copied. */
   readonly digest: string;
-  /** The digest of those that an earlier command has copied to the host, and has not seen work. Empty: none. */
-  readonly unwatched: string;
+  /** Those that an earlier command has copied to the host, and has not seen work. */
+  readonly unwatched: ServiceTrial | undefined;
   /** Further checks, which have to pass before the next host follows. */
   readonly gate: readonly Step[];
 }
@@ -389,21 +416,20 @@ function watching(take: readonly Step[], watch: Watch): readonly Step[] {
     host,
     title: `records on ${name} that the services are no longer on trial`,
   };
+  const hasFailed = troubleOn(before, name, FILE_CHECKS) !== undefined;
+  const past = unwatched ?? { hadFailed: hasFailed, olderFaults: faultsOn(before, name) };
+  const begin: Step = {
+    kind: 'begin-watch',
+    host,
+    note: formatTrial({ ...past, digest }),
+    title: `records on ${name} that the new services are on trial`,
+  };
   // New files may repair a failed service, and koi tries them by itself. The files that have broken it cannot.
-  const mayRepair = troubleOn(before, name, FILE_CHECKS) !== undefined && unwatched !== digest;
-  if (before.maintenance || mayRepair)
-    return [...take, tell, ...gate, ...(unwatched === '' ? [] : [end])];
-  return [
-    {
-      kind: 'begin-watch',
-      host,
-      digest,
-      title: `records on ${name} that the new services are on trial`,
-    },
-    ...take,
-    tell,
-    { kind: 'await-calm', host: via, name, title: `watches ${name} briefly for failures` },
-    ...gate,
-    end,
-  ];
+  const mayRepair = hasFailed && (past.hadFailed || unwatched?.digest !== digest);
+  const calm: readonly Step[] =
+    before.maintenance || mayRepair
+      ? []
+      : [{ kind: 'await-calm', host: via, name, title: `watches ${name} briefly for failures` }];
+  if (calm.length + gate.length === 0) return [...take, tell, ...(unwatched ? [end] : [])];
+  return [begin, ...take, tell, ...calm, ...gate, end];
 }

@@ -76,7 +76,7 @@ type ServiceAction =
   | On<'take-agents'>
   | On<'take-services', { skipped: Names; deletes: boolean }>
   /** Notes on the host that the services with this digest have yet to prove that they work there. */
-  | On<'begin-watch', { digest: string }>
+  | On<'begin-watch', { note: string }>
   | On<'end-watch'>
   /** Notes on the host that `copy-config` is under way, so that `status` can name it. */
   | On<'begin-config', { service: string }>
@@ -141,8 +141,15 @@ export type VerdictWait = On<
   {
     before: Cluster;
     name: string;
-    /** The changed services, and the hosts that have them by now. Nothing may be wrong with them there. */
-    tried?: { readonly services: Names; readonly hosts: Names };
+    tried?: {
+      /** The changed services, and the hosts that have them by now. They may have no new fault there. */
+      readonly services: Names;
+      readonly hosts: Names;
+      /** The hosts at which an earlier command has stopped. No service may have a new fault there. */
+      readonly resumed: Names;
+      /** What was wrong before the change first reached these hosts, as `faultOf` names it. */
+      readonly olderFaults: Names;
+    };
     /** The change removes a service, which may make the verdict worse on purpose. */
     mayWorsen?: boolean;
     /** After an upgrade: a worse verdict is accepted if all services work, since the new version may check more. */
@@ -241,7 +248,7 @@ export interface Executor extends Requester {
   agents(host: Host, directory: string, skipped: Names): Promise<Names>;
   /** Returns a digest that changes with any file in these directories. */
   digest(host: Host, directories: Names): Promise<string>;
-  /** Returns the digest of the copied services that have not been seen to work on a host yet. Empty: there are none. */
+  /** Returns the note about copied services that have not been seen to work on a host yet. Empty: there are none. */
   unwatched(host: Host): Promise<string>;
   /** The certificate that the CA on a host has made for `name`. Empty: there is none. */
   issued(host: Host, name: string): Promise<string>;

@@ -14,6 +14,14 @@ export const USER = new Option(
   'the ssh user, who must be root or have passwordless sudo',
 );
 
+/** Collects the values of an option that may be repeated. */
+export const repeated = (name: string, earlier: readonly string[] = []) => [...earlier, name];
+
+export const SHORTEN_DELAY = new Option(
+  '--shorten-delay <host>',
+  'let this delayed replica get a shorter delay or none, and lose its earlier state (repeatable)',
+).argParser(repeated);
+
 /** The options that select the cluster and the login. */
 export const REACH = [
   new Option(

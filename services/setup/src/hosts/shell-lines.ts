@@ -225,8 +225,7 @@ const LINES: Lines = {
   'take-agents': ({ host }) => setup(host, 'take-agents'),
   'take-services': ({ host, skipped, deletes }) =>
     setup(host, 'take-services', ...(deletes ? ['--delete'] : []), ...skipped),
-  'begin-watch': ({ host, digest }) =>
-    on(host, inTurn(`echo ${words(digest)} >${UNWATCHED}`, SYNC)),
+  'begin-watch': ({ host, note }) => on(host, inTurn(`echo ${words(note)} >${UNWATCHED}`, SYNC)),
   'end-watch': ({ host }) => on(host, `rm -f ${UNWATCHED}`),
   'begin-config': ({ host, service }) =>
     on(host, inTurn(words('touch', UNFINISHED_CONFIG + service), SYNC)),

@@ -201,7 +201,7 @@ export const SSH: Executor = {
     // tar fails with exit code 2, which `failureOn` would take for an unknown command.
     return digestFrom(host, `${words('bash', '-o', 'pipefail', '-c', line)} || false`);
   },
-  unwatched: (host) => digestFrom(host, `! test -e ${UNWATCHED} || cat ${UNWATCHED}`),
+  unwatched: (host) => answerOf(host, `! test -e ${UNWATCHED} || cat ${UNWATCHED}`),
   async issued(host, name) {
     const file = `${PKI}/nodes/${name}/host.pem`;
     const out = await answerOf(host, `! test -e ${file} || cat ${file}`);

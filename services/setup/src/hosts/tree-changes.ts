@@ -42,7 +42,7 @@ export function partsOf(tree: ServiceTree): ReadonlyMap<string, Part> {
 }
 
 /** Returns the services in the tree that have a koi-service.yaml, each with a function that reads one of its keys. */
-function settingsIn(tree: ServiceTree) {
+export function settingsIn(tree: ServiceTree) {
   return [...partsOf(tree)].flatMap(([name, { files }]) => {
     const file = files[SERVICE_FILE];
     if (file?.kind !== 'file') return [];

@@ -5,6 +5,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn, isHeard } from './cluster-survey.ts';
 import { SETTLES_IN, troubleOn, whyNoVote } from './host-readiness.ts';
 import type { Step, VerdictWait } from './host-work.ts';
+import { faultOf } from './service-trial.ts';
 import type { Host } from './shell-host.ts';
 
 /** The leader's view may lag behind a change for so long. */
@@ -40,15 +41,19 @@ function whyDaemonMissing(before: Cluster, cluster: Cluster): string | undefined
 }
 
 /**
- * Returns what is wrong with the changed services on the hosts that have them already. This does not depend on the
- * earlier verdict, which an interrupted command may have made worse. During an outage the change may be the repair.
+ * Returns a new fault on the hosts that have the changed services already. The earlier verdict excuses none, since a
+ * command that has stopped may have made it worse. During an outage the change may be the repair.
  */
-function whyTrialFails({ tried, before }: VerdictWait, cluster: Cluster): string | undefined {
+function whyTrialFails(wait: VerdictWait, cluster: Cluster): string | undefined {
+  const { tried, before, mayWorsen } = wait;
   if (tried === undefined || rankOf(before) === VerdictImpact.NOT_SERVING) return undefined;
-  return cluster.verdict?.findings.find(
-    ({ host, service, check }) =>
-      tried.hosts.includes(host) && tried.services.includes(service) && check !== 'has-listener',
-  )?.cause;
+  return cluster.verdict?.findings
+    .filter((one) => one.check !== 'has-listener' && !tried.olderFaults.includes(faultOf(one)))
+    .filter(({ host }) => tried.hosts.includes(host))
+    .find(
+      ({ host, service }) =>
+        tried.services.includes(service) || (tried.resumed.includes(host) && !mayWorsen),
+    )?.cause;
 }
 
 function whyWorse(wait: VerdictWait, cluster: Cluster, waited: Duration): string | undefined {

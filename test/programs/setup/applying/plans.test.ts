@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { create } from '@bufbuild/protobuf';
 import { CheckSchema } from '@koi/gen/koi/cluster/v1/service_pb';
+import { readDuration } from '@koi/lib/config/config-duration';
+import { contentIfValid } from '@koi/lib/config/yaml-parser';
 import { checks } from '@koi/lib/protocol/wire-health';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test, { type ExecutionContext } from 'ava';
@@ -12,12 +14,20 @@ import { exportCluster } from '../../../../services/setup/src/applying/export-cl
 import type { PlanOptions } from '../../../../services/setup/src/applying/inspection.ts';
 import { copyDirectory } from '../../../../services/setup/src/commands/copy-services.ts';
 import { INSTALLED } from '../../../../services/setup/src/hosts/host-facts.ts';
+import { DEFAULT_DELAY } from '../../../../services/setup/src/hosts/replica-delays.ts';
 import { quietSession } from '../memory/interruptions.ts';
 import { setStopped, turnMaintenance } from '../memory/memory-admin.ts';
 import type { MemoryCluster } from '../memory/memory-cluster.ts';
 import { executorOn } from '../memory/memory-executor.ts';
 import { SERVICES } from '../memory/memory-host.ts';
-import { DATABASE, DOUBTFUL, putService, servicesIn, textsOf } from '../memory/service-files.ts';
+import {
+  CRASHING,
+  DATABASE,
+  DOUBTFUL,
+  putService,
+  servicesIn,
+  textsOf,
+} from '../memory/service-files.ts';
 import { clusterOf, lose, settle } from '../memory/story-runner.ts';
 import {
   Checkout,
@@ -361,6 +371,65 @@ test('a change that makes the verdict worse stays on the first standby, also at 
     world.hosts.map((host) => textsOf(host, DATABASE)[0]),
     [version(1), DOUBTFUL, version(1)],
   );
+});
+
+test('a fault that was there before does not stop a change, but a new one does, also at the second try', async (t) => {
+  const world = describedCluster();
+  for (const name of 'ab') world.host(name).disk.store(`${SERVICES}/${DATABASE}/start`, DOUBTFUL);
+  putService(world.host('a'), SERVICES, 'web', version(1));
+  putService(world.host('b'), SERVICES, 'web', CRASHING);
+  const changed = (web: string) => serviceFiles({ [DATABASE]: DOUBTFUL, web });
+  const checkout = new Checkout(t, HOSTS, changed(DOUBTFUL));
+  for (const _ of [1, 2])
+    await t.throwsAsync(checkout.apply(world), { message: /because web on b is in doubt/ });
+  t.deepEqual(textsOf(world.host('a'), DATABASE), [version(1), DOUBTFUL]);
+  checkout.write(changed(version(2)));
+  await checkout.apply(world);
+  t.deepEqual(textsOf(world.host('a'), DATABASE), [DOUBTFUL, DOUBTFUL]);
+});
+
+for (const [title, database] of [
+  ['PostgreSQL', POSTGRESQL],
+  ['MariaDB', 'agent: mariadb\nfirst-host: a\npassword-file: /etc/koi/pass\n'],
+] as const)
+  for (const [change, text, message] of [
+    ['no delay', '', /data on b loses its delay of 2 h/],
+    ['a plain read replica', 'read-replicas: b\ndelay: 2h\n', /data on b loses its delay of 2 h/],
+    ['a shorter delay', 'delayed-replicas: [b]\ndelay: 5m\n', /of 5 m instead of 2 h/],
+    ['the default delay', 'delayed-replicas: b\n', /of 1 h instead of 2 h/],
+  ] as const)
+    test(`a delayed replica of ${title} becomes one with ${change} only if it is named`, async (t) => {
+      const world = describedCluster();
+      install(world, 'data', `${database}delayed-replicas: [b]\ndelay: 2h\n`);
+      const files = { ...withService('data', database + text), 'services/data/start': version(1) };
+      const checkout = new Checkout(t, HOSTS, files);
+      await assertRefused(t, world, checkout, message, { shortenDelay: ['a'] });
+      const folder = join(checkout.folder, 'services');
+      await t.throwsAsync(
+        copyDirectory(executorOn(world), quietSession(), folder, { yes: true, via: 'a' }),
+        {
+          message,
+        },
+      );
+      const named = { shortenDelay: ['b'] };
+      t.regex(await checkout.page(world, named), /loss of data: data on b .* state is lost/);
+      await checkout.apply(world, named);
+      t.false((await checkout.diff(world)).drift);
+    });
+
+test('a longer delay, or the same in other words, needs no consent', async (t) => {
+  for (const delay of ['delay: 2h\n', 'delay: 60m\n']) {
+    const world = describedCluster();
+    const delayed = `${POSTGRESQL}delayed-replicas: [b]\n`;
+    install(world, 'data', delayed);
+    const plan = await new Checkout(t, HOSTS, withService('data', delayed + delay)).diff(world);
+    t.deepEqual([plan.drift, plan.losses, plan.obstacles], [true, [], []]);
+  }
+  for (const agent of ['postgresql', 'mariadb', 'mysql']) {
+    const file = join(import.meta.dirname, '../../../../agents', agent, 'agent.yaml');
+    const { settings } = Object(contentIfValid(readFileSync(file, 'utf8')));
+    t.is(readDuration(settings.delay.default), DEFAULT_DELAY);
+  }
 });
 
 test('an upgrade without a directory ends with the master, and passes a check that is new', async (t) => {

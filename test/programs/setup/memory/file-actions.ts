@@ -248,8 +248,8 @@ export const FILE_ACTIONS: Twins = {
       if (deletes && !staged.includes(name) && !skipped.includes(name))
         shell.effect(`removing ${name}`, () => disk.remove(`${SERVICES}/${name}`));
   },
-  'begin-watch'(shell, { digest }) {
-    unpack(shell, { [UNWATCHED]: digest });
+  'begin-watch'(shell, { note }) {
+    unpack(shell, { [UNWATCHED]: note });
     sync(shell);
   },
   'end-watch'(shell) {

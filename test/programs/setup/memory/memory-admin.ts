@@ -65,23 +65,26 @@ function verdictOf({
   master,
   inSync,
 }: MemoryCluster): MessageInitShape<typeof VerdictSchema> {
-  const blocked = (impact: VerdictImpact, cause: string, place = {}) => ({
+  const blocked = (impact: VerdictImpact, cause: string) => ({
     state: VerdictState.BLOCKED,
     impact,
     reason: cause,
     reasons: [cause],
-    findings: [{ cause, ...place }],
+    findings: [{ cause }],
   });
   if (master === undefined) return blocked(VerdictImpact.NOT_SERVING, 'nobody is master');
   if (inSync.length < 2) return blocked(VerdictImpact.NO_FAILOVER, 'no standby is in sync');
-  const host = hosts.find(
-    ({ disk }) => disk.read(`${SERVICES}/${DATABASE}/start`) === DOUBTFUL,
-  )?.name;
-  if (host === undefined) return { state: VerdictState.READY };
-  return blocked(VerdictImpact.RISKY_FAILOVER, `${DATABASE} on ${host} is in doubt`, {
-    host,
-    service: DATABASE,
-  });
+  const findings = hosts.flatMap((host) =>
+    servicesIn(host)
+      .filter((service) => host.disk.read(`${SERVICES}/${service}/start`) === DOUBTFUL)
+      .map((service) => ({
+        host: host.name,
+        service,
+        cause: `${service} on ${host.name} is in doubt`,
+      })),
+  );
+  if (findings[0] === undefined) return { state: VerdictState.READY };
+  return { ...blocked(VerdictImpact.RISKY_FAILOVER, findings[0].cause), findings };
 }
 
 function runnerView(world: MemoryCluster, viewer: MemoryHost, host: MemoryHost): Runner {
