@@ -26,7 +26,8 @@ const DEBIAN_ONLY = [
  * created.
  */
 const CONFIGURATION = '/etc/koi/koi.yaml';
-const OWN_FOLDERS = /^\/(etc\/koi|usr\/lib\/koi|usr\/share\/(koi|doc\/koi|fish))(\/|$)/;
+const OWN_FOLDERS =
+  /^\/(etc\/koi|usr\/lib\/(koi|systemd\/timesyncd\.conf\.d)|usr\/share\/(koi|doc\/koi|fish))(\/|$)/;
 
 const CHECK_UPGRADE = join(ROOT, 'packaging/debian/koi.preinst');
 

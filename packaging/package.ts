@@ -46,6 +46,7 @@ const FILES: readonly (readonly [string, string])[] = [
   ['packaging/koi-no-swap', 'payload/usr/lib/koi/'],
   ['packaging/koi-pin', 'payload/usr/lib/koi/'],
   ['packaging/koi-runner-stop', 'payload/usr/lib/koi/'],
+  ['packaging/koi-limit-clock', 'payload/usr/lib/koi/'],
   ['packaging/koi-leftovers', 'payload/usr/lib/koi/'],
   ['packaging/koi-admin-launcher', 'payload/usr/bin/koi-admin'],
   ['packaging/koi-setup-launcher', 'payload/usr/bin/koi-setup'],
@@ -56,6 +57,7 @@ const FILES: readonly (readonly [string, string])[] = [
   ['packaging/debian/chrony.conf', 'payload/etc/chrony/conf.d/koi.conf'],
   ['packaging/debian/needrestart.conf', 'payload/etc/needrestart/conf.d/koi.conf'],
   ['packaging/debian/sysctl.conf', 'payload/usr/lib/sysctl.d/00-koi.conf'],
+  ['packaging/debian/timesyncd.conf', 'payload/usr/lib/systemd/timesyncd.conf.d/50-koi.conf'],
   ['systemd/koi-elector.service', 'debian/koi.koi-elector.service'],
   ['systemd/koi-runner.service', 'debian/koi.koi-runner.service'],
   ['systemd/koi-units.target', 'debian/koi.koi-units.target'],
@@ -117,7 +119,13 @@ function layOut(place: string, node: string): void {
     const target = join(place, to, to.endsWith('/') ? basename(from) : '');
     cpSync(join(ROOT, from), target, { recursive: true });
   }
-  for (const name of ['chrony.conf', 'koi.yaml', 'needrestart.conf', 'sysctl.conf']) {
+  for (const name of [
+    'chrony.conf',
+    'koi.yaml',
+    'needrestart.conf',
+    'sysctl.conf',
+    'timesyncd.conf',
+  ]) {
     rmSync(join(place, 'debian', name));
   }
   const payload = join(place, 'payload');

@@ -145,10 +145,10 @@ here('three commands protect a database with extensions and its own rule', async
   }
 });
 
-here("chrony reads koi's limit on its slew", async (t) => {
+here("chrony reads koi's limits on the clock's rate", async (t) => {
   const witness = desk.host('c');
   await witness.type('systemctl mask chrony && apt-get install -y --no-install-recommends chrony');
-  t.regex(await witness.type('chronyd -p'), /^maxslewrate 10000$/m);
+  t.regex(await witness.type('chronyd -p'), /^maxslewrate 8000\nmaxdrift 1000$/m);
 });
 
 here('the primary loses power, and the application loses no row', async (t) => {

@@ -6,6 +6,7 @@ import { isTemporary, messageOf } from '../base/caught-error.ts';
 import { escapeControlCharacters } from '../base/escape-control-characters.ts';
 import type { Clock } from '../base/time.ts';
 import { BUILD, formatBuild, versionText } from '../base/version.ts';
+import { clockProblem } from '../config/clock-limits.ts';
 import type { Config, Daemon, TlsFiles } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { configWarnings, loadSafeConfig, unsafeFileProblems } from '../config/config-safety.ts';
@@ -101,6 +102,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   });
   log.info(`version ${formatBuild(BUILD)}`);
   for (const warning of configWarnings(config, daemon)) log.warn(warning);
+  void clockProblem().then((problem) => problem && log.warn(problem));
   const notifier = connectNotifier();
   if (whyCannotNotify() !== '') log.warn(whyCannotNotify());
   try {

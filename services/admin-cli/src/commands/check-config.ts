@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { otherForms } from '@koi/lib/base/host-names';
+import { clockProblem } from '@koi/lib/config/clock-limits';
 import type { Config } from '@koi/lib/config/config';
 import { formatDuration } from '@koi/lib/config/config-duration';
 import {
@@ -144,6 +145,8 @@ async function loadChecked(file: string, warnings: string[]): Promise<Config> {
   }
   if (problems.length > 0) throw new ConfigError(problems);
   warnings.push(...configWarnings(config), ...timesWarnings(config.timing));
+  const clockWarning = await clockProblem();
+  if (clockWarning !== undefined) warnings.push(clockWarning);
   // Whether this host's name resolves to a misleading address. A name that does not resolve is ignored.
   const own =
     elector.listen && (await findOwnAddress(config, elector.listen).catch(() => undefined));

@@ -5,12 +5,16 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { isFull } from '@koi/lib/base/full-file-system';
 import { type Clock, type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
+import { clockProblem } from '@koi/lib/config/clock-limits';
 import { HTTP_DEFAULT, lacksReceiver, type Notify } from '@koi/lib/config/config';
 import { isLoopback } from '@koi/lib/config/config-address';
 import type { Deliveries, HostCondition, HttpReach } from '../core/facts/host-condition.ts';
 import type { Input } from '../core/facts/input.ts';
 
 const DISK_EVERY: Duration = 5_000;
+
+/** The interval between two looks at the time daemon's configuration. */
+const TIME_DAEMON_EVERY: Duration = 60_000;
 
 /** A write of the record is slow from this duration on. An election needs three in a row, which then add a second. */
 const SLOW_WRITE: Duration = 350;
@@ -34,6 +38,7 @@ export class ConditionWatch {
   #condition: HostCondition;
   #isStarted = false;
   #writtenAt: Instant = LONG_AGO;
+  #timeDaemonSeenAt: Instant = LONG_AGO;
   #cancel = () => {};
 
   constructor(options: ConditionOptions) {
@@ -98,6 +103,10 @@ export class ConditionWatch {
     this.#note({ diskProblem: cause && `it would not be able to save its next vote: ${cause}` });
     if (clock.now() >= this.#writtenAt + SLOW_WRITE_REMEMBERED)
       this.#note({ slowWrite: undefined });
+    if (clock.now() >= this.#timeDaemonSeenAt + TIME_DAEMON_EVERY) {
+      this.#timeDaemonSeenAt = clock.now();
+      void clockProblem().then((problem) => this.#note({ clockProblem: problem }));
+    }
     if (this.#isStarted)
       this.#cancel = clock.at(clock.now() + DISK_EVERY, () => void this.#checkDisk(), 'idle');
   }

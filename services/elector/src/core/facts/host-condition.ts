@@ -22,6 +22,8 @@ export interface HostCondition {
   readonly slowWrite?: Duration | undefined;
   /** Which part of its protection against a lack of memory the host refuses, with the remedy. Absent: none. */
   readonly memoryProblem?: string | undefined;
+  /** Why its time daemon may change the clock's rate too much, with the remedy. Absent: no reason is known. */
+  readonly clockProblem?: string | undefined;
   /** The faults of its links to other electors. Absent: it knows of none. */
   readonly linkFaults?: readonly LinkFault[] | undefined;
 }

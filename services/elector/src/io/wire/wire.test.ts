@@ -156,6 +156,7 @@ const requestBody: fc.Arbitrary<RequestBody> = fc.oneof(
       stopping: true,
       slowWrite: 800,
       lacksReceiver: true,
+      clockProblem: 'chrony has no limits',
       memoryProblem: 'it may be killed first',
       linkFaults: [{ elector: 'c', kind: 'stalled' }],
       deliveries: { sending: [7], sent: [6, 8] },

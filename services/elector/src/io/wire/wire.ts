@@ -125,6 +125,7 @@ const condition = w.message('condition', {
   httpProblem: w.text,
   diskProblem: w.text,
   memoryProblem: w.maybe(w.text),
+  clockProblem: w.maybe(w.text),
   linkFaults,
   stopping: w.maybe(w.flag),
   lacksReceiver: w.maybe(w.flag),
