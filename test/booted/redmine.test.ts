@@ -227,8 +227,7 @@ here(
     t.regex(await witness().type('koi-admin why'), /has never served/);
     t.regex(await typeBlock(comparison, 'copy'), /\+ \S+redmine\.conf/);
     await desk.type('koi-setup copy-config --yes');
-    await untilVerdict(t, '^READY.*apache2 on a: this host has taken over from b');
-    await witness().type('koi-admin recover');
+    await untilVerdict(t, '^READY');
     await desk.host('b').type(`ls ${SITE} /var/lib/koi-former/*/etc/redmine/default/database.yml`);
     await typeBlock(upgrades, 'standby');
     await untilVerdict(t, WITHOUT_WARNING);

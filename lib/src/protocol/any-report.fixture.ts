@@ -120,6 +120,7 @@ const service = fc.record({
   restartOrder: fc.constantFrom(2_000_001, undefined),
   restarting: fc.constantFrom(true, undefined),
   noSuspension: fc.constantFrom('it may need mount', undefined),
+  unlikeHost: fc.constantFrom('a', undefined),
   suspended: fc.constantFrom(true, undefined),
   disabled: fc.constantFrom(true, undefined),
   removed: fc.constantFrom(true, undefined),

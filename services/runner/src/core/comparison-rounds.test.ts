@@ -2,7 +2,11 @@
 import { LONG_AGO } from '@koi/lib/base/time';
 import type { Check } from '@koi/lib/protocol/service-health';
 import test from 'ava';
-import { type ComparisonFindings, ComparisonRounds } from './comparison-rounds.ts';
+import {
+  type ComparedCheck,
+  type ComparisonFindings,
+  ComparisonRounds,
+} from './comparison-rounds.ts';
 import { definition, Trial } from './runner-core.fixture.ts';
 
 const LACKS = {
@@ -49,11 +53,22 @@ test('K6: nothing is awaited without a master, and the last findings stay for th
 
 test('K6: a master warns of what it lacked when it took over', (t) => {
   const findings = { ...NEW, own: [PASSES] };
-  const checksAfter = (compared: readonly Check[]) =>
+  const checksAfter = (compared: readonly ComparedCheck[]) =>
     standbyOf('b').checksOf(findings, 1_000, { host: 'a', compared }).master;
   t.deepEqual(checksAfter([{ ...LACKS, result: 'warning' }]), [PASSES]);
   t.like(checksAfter([LACKS]), [{ name: 'same-files', result: 'warning' }]);
-  t.regex(checksAfter([LACKS])[0]?.text ?? '', /taken over from a .*: it lacks .etc.x$/);
+  const withRemedy = { ...LACKS, cause: LACKS.text, text: `${LACKS.text}. Run copy-config` };
+  t.regex(checksAfter([withRemedy])[0]?.text ?? '', /taken over from a .*: it lacks .etc.x$/);
+  const ofEarlierRelease = { ...withRemedy, cause: undefined };
+  t.regex(checksAfter([ofEarlierRelease])[0]?.text ?? '', /do not copy .* recover`$/);
+});
+
+test("K6: a master names its predecessor if its files differed, but not for a package's version", (t) => {
+  const unlikeAfter = (check: Check) =>
+    standbyOf('b').checksOf(NEW, 1_000, { host: 'a', compared: [check] }).unlikeHost;
+  t.is(unlikeAfter(LACKS), 'a');
+  t.is(unlikeAfter({ ...LACKS, result: 'warning' }), 'a');
+  t.is(unlikeAfter({ ...LACKS, name: 'same-packages', result: 'warning' }), undefined);
 });
 
 test('K6: an old survey or an old manifest gets a warning', (t) => {

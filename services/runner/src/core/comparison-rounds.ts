@@ -1,7 +1,7 @@
 // K6: decides when this host surveys the packages and paths that services name in `same`, when it exchanges manifests
 // with the electors, and what it may claim from the last results.
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
-import { type Check, COMPARISON_CHECK } from '@koi/lib/protocol/service-health';
+import { type Check, COMPARISON_CHECK, SAME_CHECKS } from '@koi/lib/protocol/service-health';
 import type { ComparisonChecks } from './facts/input.ts';
 import { AWAITED_COMPARISON } from './service/comparison.ts';
 
@@ -17,12 +17,15 @@ const EAGER_FOR: Duration = 10_000;
 const AWAITED_FOR: Duration = 60_000;
 const CURRENT_FOR: Duration = 90_000;
 
+/** A check of a comparison. `cause` is its text without the remedy, and is absent in the records of 0.4.0. */
+export type ComparedCheck = Check & { readonly cause?: string | undefined };
+
 /** What is known of one service. */
 export interface ComparisonFindings {
   /** The checks that need no other host. */
   readonly own: readonly Check[];
   /** The checks against a master's manifest. Undefined: this host has had none since it was master. */
-  readonly compared: readonly Check[] | undefined;
+  readonly compared: readonly ComparedCheck[] | undefined;
   /** Whether the service has no key `same`. A master with koi 0.3.0 then sends no manifest. */
   readonly hasOnlyUnits?: boolean;
   /** Why the last survey has failed. Empty: it has not. */
@@ -38,7 +41,7 @@ export interface ComparisonFindings {
 /** The master from which this host took over, and the result of this host's last comparison with it. */
 export interface Predecessor {
   readonly host: string;
-  readonly compared: readonly Check[];
+  readonly compared: readonly ComparedCheck[];
 }
 
 export class ComparisonRounds {
@@ -135,6 +138,7 @@ export class ComparisonRounds {
       standby: [...standby, ...doubts],
       surveyedAt,
       ...(predecessor && { differsFromPredecessor: true }),
+      ...(predecessor?.compared.some(castsDoubt) && { unlikeHost: predecessor.host }),
     };
   }
 
@@ -159,6 +163,11 @@ export class ComparisonRounds {
   }
 }
 
+/** Whether this result of a standby means that its files may be the wrong ones once it has taken over. */
+function castsDoubt({ name, result }: Check): boolean {
+  return result === 'failed' || (result === 'warning' && name === SAME_CHECKS.files);
+}
+
 /**
  * Returns the check that this host failed as a standby, for it to report as master. While its predecessor is down, no
  * other host would report the difference.
@@ -170,8 +179,9 @@ function inheritedFor(own: Check, predecessor: Predecessor | undefined): Check |
   if (failed === undefined || own.result !== 'passed') return undefined;
   const text =
     `this host has taken over from ${predecessor?.host} although it failed this check. ` +
-    'Correct that here, and do not copy its files until then. If it is intended, run `koi-admin recover`. ' +
-    `As a standby it reported: ${failed.text}`;
+    'Correct that here, and do not copy its files until then. If it is intended, run `koi-admin recover`' +
+    // The standby's remedy was to copy the master's files, and this host is the master now.
+    (failed.cause ? `. As a standby it reported: ${failed.cause}` : '');
   return { ...failed, text };
 }
 

@@ -27,6 +27,7 @@ const StoredCheck = v.object({
   name: v.string(),
   result: v.picklist(['passed', 'warning', 'failed']),
   text: v.string(),
+  cause: v.optional(v.string()),
 });
 
 const Stored = v.object({

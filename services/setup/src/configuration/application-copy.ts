@@ -1,7 +1,5 @@
 // The part of `copy-config` for the paths that services name in `same`.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
-import { APPLICATION_CHECKS } from '@koi/lib/protocol/report';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { line, span } from '@koi/lib/terminal/page';
@@ -82,31 +80,6 @@ export async function compareApplications(
     }
   }
   return { compared, refusals };
-}
-
-/** Throws if a master whose files would be copied does not serve its clients: these files may be the cause. */
-export function requireWorkingMasters(changed: readonly ComparedFiles[], cluster: Cluster): void {
-  for (const { master, service } of changed) {
-    const { services = [] } =
-      groupsIn(cluster)
-        .flatMap(({ runners }) => runners)
-        .find(
-          (one) => one.name === master.name && one.services.some(({ name }) => name === service),
-        ) ?? {};
-    for (const { name, checks } of services) {
-      const { text } =
-        checks.find(
-          (one) => one.name === APPLICATION_CHECKS.master && one.result === CheckResult.FAILED,
-        ) ?? {};
-      if (text === undefined) continue;
-      throw refused(
-        `${name} is not working on the master ${master.name}, ` +
-          `so its files may not be safe to copy${text && `: ${text}`}`,
-        'fix it on the master, or promote the host that has the right files. Then run the command again',
-        'nothing was changed',
-      );
-    }
-  }
 }
 
 export function printComparison(

@@ -37,13 +37,13 @@ import {
 } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import { lineOf } from '../hosts/shell-lines.ts';
+import type { Source } from '../hosts/source-doubts.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import {
   applicationsIn,
   type ComparedFiles,
   compareApplications,
   printComparison,
-  requireWorkingMasters,
 } from './application-copy.ts';
 import {
   compareOn,
@@ -51,6 +51,7 @@ import {
   type Transfer,
   transferRequests,
 } from './configuration-work.ts';
+import { requireProven, viewAfterSurveys } from './proven-sources.ts';
 
 interface CopyOptions extends SurveyOptions {
   readonly yes?: boolean;
@@ -69,6 +70,16 @@ type ConfigurationWork =
 
 interface Compared extends Transfer {
   readonly findings: Findings;
+}
+
+const UNCHECKED =
+  "warning: koi runs no checks in maintenance, so it cannot tell whether the master's present files work";
+
+function sourceOf(one: Transfer | ComparedFiles): Source {
+  const { service } = one;
+  return 'master' in one
+    ? { service, master: one.master.name, kind: 'application' }
+    : { service, master: one.primary.name, kind: 'server' };
 }
 
 /** The hosts that run a service, and the master among them. */
@@ -217,8 +228,8 @@ function hasNote({ members }: Survey, { host, service }: Place): boolean {
 }
 
 /**
- * Returns the interpreter for the steps of `copy-config`. It checks the primary again before each copy: the
- * confirmation may have taken hours, and a new primary must not get another host's files.
+ * Returns the interpreter for the steps of `copy-config`. It checks the master again before each copy: the
+ * confirmation may have taken hours, and meanwhile the master may have failed or changed.
  */
 function interpreterOn(executor: Executor, via: Host): Interpreter<ConfigurationWork> {
   return {
@@ -235,12 +246,11 @@ function interpreterOn(executor: Executor, via: Host): Interpreter<Configuration
       const cluster = await executor.cluster(via);
       if (cluster === undefined || cluster.leader === '')
         return { kind: 'waiting', missing: 'nobody leads' };
-      const [from, role, requests] =
+      requireProven([sourceOf(work)], cluster);
+      const requests =
         work.kind === 'take-files'
-          ? ([work.master, 'master', copyRequests(work, work.order)] as const)
-          : ([work.primary, 'primary', transferRequests(work.kind, work)] as const);
-      if (placesOf(work.service, cluster).master !== from.name)
-        throw refused(`${from.name} is no longer the ${role}`, 'run the command again');
+          ? copyRequests(work, work.order)
+          : transferRequests(work.kind, work);
       return outcomeOf(await executor.pipe(...requests), true);
     },
   };
@@ -285,8 +295,13 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
 
     const changedServers = standbys.filter(({ findings }) => findings.differences.length > 0);
     const changedFiles = files.filter(({ changes }) => changes.length > 0);
-    requireWorkingMasters(changedFiles, cluster);
     const changed: readonly Place[] = [...changedServers, ...changedFiles];
+    const sources = [...changedServers, ...changedFiles].map(sourceOf);
+    const view = options.dryRun ? cluster : await viewAfterSurveys(executor, seen.via, sources);
+    requireProven(sources, view, 'nothing was changed');
+    const interpreter = interpreterOn(executor, seen.via);
+    if (cluster.maintenance && changed.length > 0)
+      await takeSteps(session, interpreter, [remark(UNCHECKED)], options);
     if (changed.length > 0 && !options.yes && !options.dryRun) {
       const risks = [
         ...riskOn(
@@ -299,6 +314,7 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
         ),
       ];
       await confirmByTyping(session, { word: 'copy', needs: 'copy-config', risks });
+      requireProven(sources, await executor.cluster(seen.via), 'nothing was changed');
     }
     const absent = [...seen.absent].filter(([name]) =>
       cluster.runners.some((one) => one.name === name),
@@ -314,7 +330,7 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
         remark(`skips ${name}, so run the command again later: ${why}`),
       ),
     ];
-    await takeSteps(session, interpreterOn(executor, seen.via), steps, options);
+    await takeSteps(session, interpreter, steps, options);
     if (refusals.length === 0) return undefined;
     throw refused(
       refusals.map(({ message }) => message).join('\n'),

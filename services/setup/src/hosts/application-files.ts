@@ -1,6 +1,7 @@
 // Compares the paths that a service names in `same` between the master and another host, and copies the master's.
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
 import {
   mountDifferences,
   packageDifferences,
@@ -23,8 +24,12 @@ import { changesOf, describePart, partsOf } from './copy-plan.ts';
 import { entryIn, type Route, routeOf } from './copy-route.ts';
 import { answerTo, type Request, type Requester } from './host-request.ts';
 import { applicationOf, whyIncomplete } from './lone-programs.ts';
-import { type Outcome, outcomeOf } from './setup-steps.ts';
+import { type Outcome, outcomeOf, waitOutcome } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
+import { doubtAbout } from './source-doubts.ts';
+
+/** How long the copy to a new host waits for the result of the master's checks. */
+const RESULT_MAX: Duration = 60_000;
 
 /** A service's paths, which are copied from the master to a host. */
 export interface FilesTransfer {
@@ -215,17 +220,31 @@ export function copyRequests(
   ];
 }
 
-/** Compares a new host with the master, copies what differs, and returns the changes as the step's output. */
+/**
+ * Compares a new host with the master, copies what differs, and returns the changes as the step's output. If the
+ * master's files are in doubt, the host keeps its own: it may be the former master, with the only correct ones.
+ * `waited`: the time since the first attempt.
+ */
 export async function copyToNewHost(
   executor: Requester,
   transfer: FilesTransfer,
+  waited: Duration,
 ): Promise<Outcome> {
+  const { master, host, service } = transfer;
   const { order, changes, notes, obstacles } = await compareFiles(executor, transfer);
   const warnings = [
-    ...notes.map((note) => `warning: ${transfer.host.name} ${note}`),
+    ...notes.map((note) => `warning: ${host.name} ${note}`),
     ...obstacles.map((text) => `warning: ${text}`),
   ];
   if (changes.length === 0) return { kind: 'done', notes: warnings };
+  const source = { master: master.name, service, kind: 'application' } as const;
+  const doubt = doubtAbout(source, await executor.cluster(master));
+  if (doubt?.kind === 'pending' && waited < RESULT_MAX) return waitOutcome(doubt.cause);
+  if (doubt !== undefined) {
+    const skip = `warning: ${host.name} keeps its own files for now: ${doubt.cause}`;
+    const remedy = `To copy them later, run \`koi-setup copy-config ${service}\`.`;
+    return { kind: 'done', notes: [skip, remedy, ...warnings] };
+  }
   const outcome = outcomeOf(await executor.pipe(...copyRequests(transfer, order)), true);
   return outcome.kind === 'done' ? { ...outcome, notes: [...changes, ...warnings] } : outcome;
 }

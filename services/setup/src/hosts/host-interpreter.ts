@@ -94,7 +94,7 @@ export function interpreterOn(executor: Executor): Interpreter<HostWork> {
         return executor.request(volumeRequest(work)).then((said) => outcomeOf(said, true));
       if (work.kind === 'prepare-host')
         return executor.request(joiningRequest(work)).then((said) => outcomeOf(said, true));
-      if (work.kind === 'copy-application') return copyToNewHost(executor, work);
+      if (work.kind === 'copy-application') return copyToNewHost(executor, work, waited);
       if (work.kind === 'try-ports') return tryPorts(executor, work);
       return isWait(work) ? pollWait(executor, work, waited) : act(executor, work);
     },

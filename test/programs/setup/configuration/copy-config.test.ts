@@ -1,4 +1,12 @@
 // The plan of copy-config on hosts in memory, whose configuration is one word.
+import { create } from '@bufbuild/protobuf';
+import {
+  CheckResult,
+  CheckSchema,
+  Prevents,
+  type Service,
+  ServiceState,
+} from '@koi/gen/koi/cluster/v1/service_pb';
 import test from 'ava';
 import { showStatus } from '../../../../services/setup/src/commands/show-status.ts';
 import { copyConfigOn } from '../../../../services/setup/src/configuration/copy-config.ts';
@@ -21,6 +29,8 @@ class Hosts {
   refusing = '';
   /** Whether there is also a service with the key `same`, whose tree is too large. */
   hasLargeTree = false;
+  /** What the database on a reports besides the usual. */
+  primary: Partial<Service> = {};
   /** ssh is lost after so many effects. */
   effectsMax = Number.POSITIVE_INFINITY;
 
@@ -44,10 +54,12 @@ class Hosts {
       ...usual,
       cluster: async (host: Host) => {
         const cluster = await usual.cluster(host);
-        if (cluster === undefined || !this.hasLargeTree) return cluster;
+        if (cluster === undefined) return cluster;
         const runners = cluster.runners.map((runner) => {
-          const web = runner.services.map((one) => ({ ...one, name: 'web', digests: 'same=1' }));
-          return { ...runner, services: [...runner.services, ...web.slice(0, 1)] };
+          const changes = runner.name === 'a' ? this.primary : {};
+          const services = runner.services.map((one) => ({ ...one, ...changes }));
+          const web = services.map((one) => ({ ...one, name: 'web', digests: 'same=1' }));
+          return { ...runner, services: [...services, ...web.slice(0, this.hasLargeTree ? 1 : 0)] };
         });
         return { ...cluster, runners };
       },
@@ -140,6 +152,32 @@ test('copy-config copies nothing after a failover during its question', async (t
   };
   await t.throwsAsync(hosts.type({}, answer), { message: /a is no longer the primary/ });
   t.deepEqual(hosts.effects, []);
+});
+
+test('copy-config looks at the primary before its question, and again after it', async (t) => {
+  const checks = [
+    create(CheckSchema, {
+      name: 'serves-clients',
+      result: CheckResult.FAILED,
+      prevents: Prevents.SOME_CLIENTS,
+      text: 'no rule',
+    }),
+  ];
+  for (const [primary, message] of [
+    [{ checks }, /not safe to copy: no rule/],
+    [{ state: ServiceState.PROMOTING }, /db has not passed its checks on the master a/],
+  ] as const) {
+    const hosts = new Hosts();
+    const answer = () => {
+      hosts.primary = primary;
+      return 'copy';
+    };
+    await t.throwsAsync(hosts.type({}, answer), { message });
+    for (const options of [{ yes: true }, { dryRun: true }])
+      await t.throwsAsync(hosts.type(options), { message });
+    t.deepEqual(hosts.effects, []);
+    t.notRegex(await hosts.warnings(), /copy-config/);
+  }
 });
 
 test('copy-config names a dead host, and serves the others', async (t) => {

@@ -103,6 +103,8 @@ export interface ComparisonChecks {
   readonly surveyedAt: Instant;
   /** Set if this host differed from the previous master when it took over, and has not changed since. */
   readonly differsFromPredecessor?: true;
+  /** That master, if the difference means that this host's files must not be copied. */
+  readonly unlikeHost?: string;
 }
 
 /** K2, F4: a `status.master` or a service that has failed while this host was master, and has not passed since. */

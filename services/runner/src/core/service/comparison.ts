@@ -32,6 +32,11 @@ export class Comparison {
     return this.#checks?.differsFromPredecessor === true;
   }
 
+  /** The master from which this host took over, if its own files may be the wrong ones. */
+  get unlikeHost(): string | undefined {
+    return this.#checks?.unlikeHost;
+  }
+
   notPassed(isStandby: boolean): readonly Check[] {
     return this.#all(isStandby).filter(({ result }) => result !== 'passed');
   }

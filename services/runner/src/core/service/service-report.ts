@@ -40,6 +40,7 @@ export function reportOf(
   const pendingRestart = [...service.pendingSettings, service.pendingRestart]
     .filter(Boolean)
     .join(', ');
+  const { unlikeHost } = service.comparison;
   const own = ownChecks(service, lackOfRoom);
   const checks =
     own.length === 0 ? reported : [...own, ...reported].sort(worstFirst).slice(0, CHECKS_MAX);
@@ -65,6 +66,7 @@ export function reportOf(
     ...(restarts.order > 0 && { restartOrder: restarts.order }),
     ...((restarts.stage === 'stopping' || restarts.stage === 'starting') && { restarting: true }),
     ...(service.lastingObstacle && { noSuspension: service.lastingObstacle }),
+    ...(unlikeHost && service.wanted === 'promoted' && { unlikeHost }),
     digests: definition.digests ?? '',
   };
 }

@@ -17,6 +17,7 @@ import { type Manifest, shownPath } from '@koi/lib/installation/manifest';
 import { howToDrop } from '@koi/lib/installation/scope';
 import { isOfUnits, isOptional } from '@koi/lib/installation/unit-scope';
 import { type Check, SAME_CHECKS } from '@koi/lib/protocol/service-health';
+import type { ComparedCheck } from '../../core/comparison-rounds.ts';
 
 const NAMES_SHOWN = 3;
 
@@ -48,12 +49,13 @@ function about(names: readonly string[], isFailure: boolean, say: (list: string)
 }
 
 /** Combines findings into one check, the failures first. */
-function checkOf(name: string, findings: readonly Finding[], remedy: string): Check {
+function checkOf(name: string, findings: readonly Finding[], remedy: string): ComparedCheck {
   if (findings.length === 0) return { name, result: 'passed', text: '' };
   const sorted = findings.toSorted((a, b) => Number(b.isFailure) - Number(a.isFailure));
-  const text = [sorted.map((one) => one.text).join('; '), remedy].filter(Boolean).join('. ');
+  const cause = sorted.map((one) => one.text).join('; ');
+  const text = [cause, remedy].filter(Boolean).join('. ');
   return sorted[0]?.isFailure
-    ? { name, result: 'failed', text, prevents: 'serving' }
+    ? { name, result: 'failed', text, cause, prevents: 'serving' }
     : { name, result: 'warning', text };
 }
 
@@ -242,7 +244,7 @@ export function comparedChecks(
   own: Manifest,
   model: Model,
   hasMount: HasMount = () => false,
-): readonly Check[] {
+): readonly ComparedCheck[] {
   const checks = [packageCheck(own, model), fileCheck(service, own, model, hasMount)];
   return checks.filter((check) => isNamed(own, check));
 }

@@ -27,12 +27,12 @@ test('K6, K7: the next koi-runner knows that its host differed from the old mast
   await rm(join(top, 'site'));
 
   const config = { cluster: 'shop', name: 'b', runner: { stateDirectory } } as Config;
-  const start = (master: string) => {
+  const start = (master: string, unlikeHost = '') => {
     const track = new TrackRecordKeeper(config, undefined, { warn: (text) => t.fail(text) });
     const seen: { checks?: ComparisonChecks; offered?: MasterManifest } = {};
     const exchange: Pick<ManifestExchange, 'offer' | 'fetch' | 'close'> = {
       offer: async (_, offered) => void Object.assign(seen, { offered }),
-      fetch: async (host) => ({ ...ofMaster, host, unlikeHost: '' }),
+      fetch: async (host) => ({ ...ofMaster, host, unlikeHost }),
       close: () => {},
     };
     const watch = new InstallationWatch({
@@ -50,6 +50,13 @@ test('K6, K7: the next koi-runner knows that its host differed from the old mast
     return { track, watch, seen };
   };
 
+  // The host that gets the role back from a master with doubtful files is not in doubt itself.
+  const back = start('a', 'b');
+  await until(() => back.seen.checks?.standby.some(({ prevents }) => prevents === 'serving'));
+  back.watch.noteMaster('b');
+  t.like(back.seen.checks, { unlikeHost: undefined, master: [{ result: 'passed' }] });
+  back.watch.close();
+
   const first = start('a');
   await until(() => first.seen.checks?.standby.some(({ prevents }) => prevents === 'serving'));
   first.watch.noteMaster('b');
@@ -61,7 +68,11 @@ test('K6, K7: the next koi-runner knows that its host differed from the old mast
   const { watch, seen } = start('b');
   await until(() => seen.offered !== undefined);
   t.is(seen.offered?.unlikeHost, 'a');
-  t.regex(seen.checks?.master[0]?.text ?? '', /taken over from a .* it lacks \S+site/);
+  t.regex(
+    seen.checks?.master[0]?.text ?? '',
+    /taken over from a .* it lacks \S+site, which the master a has$/,
+  );
+  t.is(seen.checks?.unlikeHost, 'a');
   watch.forgetDifferences();
   watch.advance();
   await until(() => seen.offered?.unlikeHost === '');

@@ -126,7 +126,8 @@ export class InstallationWatch {
     const now = clock.now();
     this.#cancelTimer();
     if (this.#services.length === 0 || this.#ending.signal.aborted) return;
-    if (rounds.isMaster) for (const service of this.#services) forgetMaster(service);
+    if (rounds.isMaster)
+      for (const service of this.#services) forgetMaster(service, this.#options.host);
     if (!this.#isSurveying && rounds.beginsSurvey(now)) this.#survey(now).catch(onFault);
     if (!this.#isExchanging && rounds.beginsExchange(now)) this.#exchange().catch(onFault);
     const dueAt = Math.min(
@@ -247,15 +248,16 @@ function predecessorOf({ unlike, survey }: WatchedService): WatchedService['unli
 
 /**
  * Discards the comparison of a host that has become master. If the host differed from its predecessor, that is
- * remembered, so that people are warned before they copy its files to other hosts.
+ * remembered, so that people are warned before they copy its files to other hosts. A predecessor that had itself taken
+ * over from this host with other files is no standard: giving the role back is the remedy for that.
  */
-function forgetMaster(service: WatchedService): void {
+function forgetMaster(service: WatchedService, host: string): void {
   const { findings, comparedWith, survey } = service;
   service.master = undefined;
   if (findings.compared === undefined) return;
   const differs = findings.compared.some(({ result }) => result !== 'passed');
   service.unlike =
-    differs && comparedWith
+    differs && comparedWith && comparedWith.unlikeHost !== host
       ? { host: comparedWith.host, compared: findings.compared, digest: survey?.digest }
       : undefined;
   service.findings = { ...findings, compared: undefined };
