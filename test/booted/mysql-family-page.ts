@@ -65,13 +65,18 @@ export function testMysqlPage(
       const adding = page
         .lines(`add-${agent}`)
         .map((one) => ({ ...one, line: one.line + consent }));
+      await cluster.guest('c').type('koi-admin promote a --wait');
       await cluster.changeServices(adding, 1);
       await cluster.untilSettled();
-      const [said = ''] = await cluster.changeServices(applications.lines('address'), 1);
+      // The group has further services here, so the address has to say that it is for the database.
+      const addressing = applications
+        .lines('address')
+        .map((one) => ({ ...one, line: `${one.line} for-databases=true` }));
+      const [said = ''] = await cluster.changeServices(addressing, 1);
       await cluster.untilSettled();
-      // Debian's server is local. The group has further services here, so add-service only advises the restart.
-      if (/after its next restart.*run `koi-admin restart`/s.test(said)) {
-        await cluster.guest(await untilReady()).type('koi-admin restart');
+      // Debian's server is local.
+      if (said.includes('To finish, run `koi-admin restart`')) {
+        await cluster.guest('a').type('koi-admin restart');
         await untilReady();
         await cluster.guest('c').type('koi-admin promote a --wait');
         await untilReady();

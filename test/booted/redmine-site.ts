@@ -47,7 +47,7 @@ b# runuser -u postgres -- dropdb --force redmine_default`;
 export const PROTECT = {
   data: `$ koi-setup init a b --witness c --user ops --package koi.deb
 $ koi-setup add-service postgresql
-$ koi-setup add-service virtual-ip address=192.0.2.10/32
+$ koi-setup add-service virtual-ip address=192.0.2.10/32 for-databases=false
 $ koi-setup add-service files directory=/var/lib/redmine/default/files directory=/etc/letsencrypt first-host=a`,
   // Redmine can take ten seconds to start, so its health check needs a longer timeout than usual.
   units: `$ koi-setup add-service systemd-unit unit=apache2 \\

@@ -32,6 +32,8 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
       'show max_connections; show work_mem; show log_line_prefix; show shared_preload_libraries',
     ),
   });
+  // add-service does not move the cluster's other services to the primary.
+  await cluster.guest('a').type('koi-admin promote a --wait');
   const before = await look();
   await startNewSegment(cluster);
   const traffic = await Promise.all(hosts.map((host) => receivedBy(cluster, host)));

@@ -197,7 +197,7 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
   part(
     'applications',
     'MediaWiki and Redmine with their databases, files and checks on booted hosts',
-    lane('booting', 'test/booted/{mediawiki,redmine}'),
+    lane('booting', 'test/booted/{adoption,mediawiki,redmine}'),
   ),
   part(
     'operation',

@@ -149,7 +149,7 @@ async function printResult(
   executor: AddingExecutor,
   session: CommandRun,
   all: Several<AddingSurvey>,
-  { connection, advice = [] }: AddingPlan,
+  { connection, advice = [], unfinished }: AddingPlan,
 ): Promise<void> {
   const [seen] = all;
   const names = all.map((one) => one.draft.name);
@@ -167,7 +167,11 @@ async function printResult(
   const [outage] = outagesOfMaster({ master, runners });
   const obstacle = maintenance
     ? 'maintenance is on'
-    : (outage ?? whyNoFailover(seen) ?? difference ?? (blocked.join('; ') || undefined));
+    : (unfinished ??
+      outage ??
+      whyNoFailover(seen) ??
+      difference ??
+      (blocked.join('; ') || undefined));
   const standbys = targets.filter((host) => host.name !== master && canBeMaster(host, draft));
   const place = hasRole(draft.agent.name, 'pooler') ? namesOf(targets) : master;
   const successors = place === master ? `, and ${namesOf(standbys)} can take over` : '';
@@ -246,14 +250,17 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
     };
     const surveying = withoutRepeatedNotices(session);
     const alreadyShown = new Set<string>();
+    // A server that koi installs looks like one that was there before, so the first round's choice has to last.
+    let chosen: Pick<AddingSurvey, 'firstHost'> = {};
     // Each round installs something, and reveals the next need: the server's package, its cluster, the extensions.
     for (;;) {
       const seen = joinSurveys(
         await forAll(wishes, (wish) => surveyForService(executor, surveying, wish, options)),
       );
       const plan = joinPlans(
-        await forAll(seen, (one) => planRound(executor, one, keepConfig, trial)),
+        await forAll(seen, (one) => planRound(executor, { ...chosen, ...one }, keepConfig, trial)),
       );
+      chosen = { firstHost: plan.first.name };
       if (plan.risks !== undefined && plan.risks.length > 0) {
         const accepted = await acceptRisks(session, plan.risks, !dryRun && !options.yes);
         wishes = splitByUnit({ agent, words: [...words, ...accepted], name, group, priority });

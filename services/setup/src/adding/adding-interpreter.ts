@@ -1,7 +1,7 @@
 // Runs the steps of adding-work.ts on an executor: it executes actions, and polls the cluster for waits.
 import type { Duration } from '@koi/lib/base/time';
 import { formatDuration } from '@koi/lib/config/config-duration';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { newStandbyRequests } from '../configuration/configuration-work.ts';
 import { act } from '../hosts/host-interpreter.ts';
 import { pipeLine, requestLine } from '../hosts/host-request.ts';
@@ -24,6 +24,9 @@ import {
 
 /** How long a wait continues while no host reports progress. */
 const IDLE_MAX: Duration = 300_000;
+
+/** After this time, the progress of a wait also says what the user can do instead. */
+const FALLBACK_AFTER: Duration = 15_000;
 
 /** Returns the shell command of an action, as --dry-run prints it. */
 function commandOf(action: AddingAction): string {
@@ -95,9 +98,20 @@ export function addingInterpreter(
     );
   }
 
+  async function pollWithFallback(wait: AddingWait, waited: Duration): Promise<Outcome> {
+    const { fallback } = wait;
+    if (fallback === undefined) return await pollWait(wait, waited);
+    const outcome = await pollWait(wait, waited).catch((error) => {
+      throw error instanceof Failure ? refused(error.message, fallback, ...error.hints) : error;
+    });
+    const isLate = outcome.kind === 'waiting' && waited > FALLBACK_AFTER;
+    return isLate ? waitOutcome(`${outcome.missing} (${fallback})`) : outcome;
+  }
+
   return {
     clock,
     commandOf: (work) => (isWait(work) ? undefined : commandOf(work)),
-    attempt: (work, waited) => (isWait(work) ? pollWait(work, waited) : take(executor, work)),
+    attempt: (work, waited) =>
+      isWait(work) ? pollWithFallback(work, waited) : take(executor, work),
   };
 }

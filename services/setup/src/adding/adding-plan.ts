@@ -13,7 +13,6 @@ import { hasRole } from '@koi/lib/settings/shipped-agents';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { supportFor } from '../agent-support.ts';
 import type { NewStandby } from '../configuration/configuration-work.ts';
-import { requireLosslessStepDown } from '../hosts/host-readiness.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { agentStagingDirectory } from '../own-host/staging.ts';
 import {
@@ -24,7 +23,7 @@ import {
   passwordFilesOf,
 } from './adding-survey.ts';
 import { failureOn } from './adding-waits.ts';
-import { type AddingStep, type AddingWait, type FirstPrimary, requestStep } from './adding-work.ts';
+import { type AddingStep, type FirstPrimary, requestStep } from './adding-work.ts';
 import { applicationRemarks } from './application-defaults.ts';
 import { secretsInText, textWithoutChecks } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
@@ -40,6 +39,7 @@ import {
   type Situation,
   type Target,
 } from './service-recipe.ts';
+import { requireSettledMaster } from './settled-master.ts';
 import { requireFence, storageRemarks } from './storage-remarks.ts';
 
 /** A copy may take days. The wait ends much earlier if nothing happens. */
@@ -53,7 +53,9 @@ const ELECTORS_MIN = 3;
 type Stages = readonly (readonly AddingStep[])[];
 
 export interface AddingPlan
-  extends Pick<Recipe, 'connection' | 'advice' | 'losses' | 'risks' | 'database'> {
+  extends Pick<Recipe, 'connection' | 'advice' | 'losses' | 'risks' | 'database' | 'unfinished'> {
+  /** The host on which the service starts first. */
+  readonly first: Target;
   readonly remarks: readonly string[];
   /** Steps that install or create what is missing. Afterwards the hosts are surveyed again, and the plan may change. */
   readonly preparation: readonly AddingStep[];
@@ -111,7 +113,8 @@ function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
 }
 
 /** Throws if the new service could not be promoted on its first host. */
-function requireStart({ draft, cluster, first, newcomers, recipe }: PlanContext): void {
+function requireStart(work: PlanContext): void {
+  const { draft, cluster, first, newcomers, recipe } = work;
   const group = groupOf(cluster, draft.group);
   if (newcomers.length === 0) return;
   if (group?.manual && !recipe.volume?.isDemoted) {
@@ -134,6 +137,7 @@ function requireStart({ draft, cluster, first, newcomers, recipe }: PlanContext)
     throw refused(
       `${first.name} must be the first master, but it cannot be, because it is passive or a read replica`,
     );
+  requireSettledMaster(work, recipe, first);
 }
 
 /** Returns the steps that copy a local agent to the hosts that lack it. Throws if a host lacks a shipped agent. */
@@ -320,49 +324,33 @@ export function whyNoFailover({ targets, draft, cluster }: AddingSurvey): string
   return eligible.length < 2 ? 'there is no second host that could take over' : undefined;
 }
 
-/** Returns the steps that restart the group's databases, once all hosts know of the new address. */
-function restartSteps(
-  { via, draft }: PlanContext,
-  wait: Omit<AddingWait, 'kind'>,
-): readonly AddingStep[] {
-  const { name, group } = draft;
-  return [
-    { ...wait, kind: 'await-restartable', title: `waits until all hosts have loaded ${name}` },
-    {
-      kind: 'restart-all',
-      host: via,
-      group,
-      title: 'restarts the servers one at a time, so that they listen on the address',
-      leaves: `clients are refused at the address until you run \`koi-admin restart${groupOption(group)}\``,
-    },
-  ];
-}
-
 /**
- * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. They may
- * begin with a switchover of the whole group to the first host. In maintenance they only install the service.
+ * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. The
+ * first host becomes master if the group has no other service. In maintenance they only install the service.
  */
 function liveSteps(work: PlanContext): Stages {
   const { draft, via, first, targets, newcomers, cluster, promoted, maintenance } = work;
   const { name: service, group } = draft;
   const others = targets.filter((host) => host !== first);
-  if (maintenance) return [[first, ...others].flatMap((host) => startSteps(host, work))];
+  const { steps: lateTakeover = [], fallback } = work.recipe.lateTakeover ?? {};
+  if (maintenance)
+    return [lateTakeover, [first, ...others].flatMap((host) => startSteps(host, work))];
   const names = targets.filter((host) => holdsData(host, draft)).map(({ name }) => name);
   const wait = { host: via, service, group, names };
   const view = groupOf(cluster, group);
   const isStarting = newcomers.length > 0 && promoted === undefined;
-  const moves = view?.runners.some(({ services }) => services.some(({ name }) => name !== service));
   const promote: AddingStep = {
     kind: 'promote',
     host: via,
     name: first.name,
     group,
-    title: `makes ${first.name} master${moves ? ', which also moves the other services there' : ''}`,
+    title: `makes ${first.name} master`,
   };
   const awaitPromotion: AddingStep = {
     ...wait,
     kind: 'await-promotion',
     names: [first.name],
+    fallback,
     limit: COPY_MAX,
     title: `waits until ${service} is working on ${first.name}`,
     leaves: `so far the service is only on ${first.name}, and koi will retry it automatically`,
@@ -397,12 +385,16 @@ function liveSteps(work: PlanContext): Stages {
     isStarting && hasOtherMaster ? [promote] : [],
     startSteps(first, work),
     isStarting ? [awaitPromotion] : [],
-    lateCheckSteps(work),
+    [...lateCheckSteps(work), ...lateTakeover],
     others.flatMap((host) => startSteps(host, work)),
   ];
+  if (work.recipe.unfinished !== undefined) {
+    const title = `waits until all hosts have loaded ${service}`;
+    return [...beginning, [{ ...wait, kind: 'await-loading', title }]];
+  }
   return [
     ...(isDemoted ? resumption : beginning),
-    [...closing, ...(work.recipe.restartsGroup ? restartSteps(work, wait) : [])],
+    closing,
     [
       {
         ...wait,
@@ -454,8 +446,6 @@ export function planService(
   if (described) obstacles.try(() => requireSameKey(draft.name, described.settings, settings));
   obstacles.try(() => requireStart(work));
   if (newcomers.length > 0) obstacles.try(() => requireFence(seen));
-  if (recipe.restartsGroup)
-    obstacles.try(() => requireLosslessStepDown(seen.cluster, first.name, draft.group));
   const standbys = standbysOf(work, keepsFiles);
   const configure = (standby: NewStandby): AddingStep => {
     const [to, from] = [standby.standby.name, standby.primary.name];
@@ -466,6 +456,7 @@ export function planService(
   };
   return {
     ...recipe,
+    first,
     remarks: [...(recipe.remarks ?? []), ...applicationRemarks(draft), ...storageRemarks(seen)],
     preparation: recipe.preparation ?? [],
     standbys,

@@ -121,8 +121,8 @@ async function surveyVolume(
       name: host.name,
       facts: await askVolume(executor, host, placeIn(draft.settings)),
     }));
-  const { master = '', manual = false } = groupOf(cluster, draft.group) ?? {};
-  return { holders: await Promise.all(holders), newId: randomUUID(), master, isManual: manual };
+  const { manual = false } = groupOf(cluster, draft.group) ?? {};
+  return { holders: await Promise.all(holders), newId: randomUUID(), isManual: manual };
 }
 
 function questionFor({ agent, settings, others }: Draft): InventoryQuestion {
@@ -166,12 +166,20 @@ export function groupOf(cluster: Cluster, name: string) {
   return groupsIn(cluster).find(({ group }) => group === name);
 }
 
-/**
- * Returns the default first master (`usual`), and the host on which the service is promoted already, if any. Throws if
- * no host can be master.
- */
+/** Returns the names of the services that a change of the group's master would move. */
+function residentsOf(cluster: Cluster, draft: Draft): readonly string[] {
+  const { master = '', runners = [] } = groupOf(cluster, draft.group) ?? {};
+  const all = runners.flatMap(({ name: host, services }) =>
+    services.filter(({ name, onProbation }) =>
+      name === draft.name ? host === master && !onProbation : host === (master || host),
+    ),
+  );
+  return [...new Set(all.map(({ name }) => name))];
+}
+
+/** Returns the hosts among which a recipe chooses the first master. Throws if no host can be master. */
 function mastersAmong(targets: readonly Target[], cluster: Cluster, draft: Draft) {
-  const { master, runners = [] } = groupOf(cluster, draft.group) ?? {};
+  const { master = '', runners = [] } = groupOf(cluster, draft.group) ?? {};
   const eligible = targets.filter((host) => canBeMaster(host, draft));
   // A new group starts on the host with the least to do.
   const roles = ({ name }: Target) => groupsIn(cluster).filter((one) => one.master === name).length;
@@ -188,7 +196,8 @@ function mastersAmong(targets: readonly Target[], cluster: Cluster, draft: Draft
     .find(({ name }) => name === master)
     ?.services.some(({ name, state }) => name === draft.name && state === ServiceState.PROMOTED);
   const promoted = targets.find(({ name, hasService }) => name === master && hasService);
-  return { usual, promoted: isPromoted ? promoted : undefined };
+  const home = eligible.find(({ name }) => name === (master || cluster.master)) ?? usual;
+  return { usual, home, master, promoted: isPromoted ? promoted : undefined };
 }
 
 /** Throws if `first-host` of a new service names none of its hosts. */
@@ -279,6 +288,7 @@ export async function surveyForService(
     targets,
     ...(await listenersFor(executor, hosts, draft)),
     ...mastersAmong(targets, cluster, draft),
+    residents: residentsOf(cluster, draft),
     awaitsRestart: (groupOf(cluster, draft.group)?.runners ?? []).some(({ services }) =>
       services.some(({ pendingRestart }) => pendingRestart !== ''),
     ),

@@ -156,7 +156,7 @@ function whyUnstarted(
   return isReady ? undefined : { missing: `${service} is starting on ${first}` };
 }
 
-/** Returns why a restart would come too early: a host's server would not listen on the new address. */
+/** Returns why a restart would come too early: a host's server would not know of the new address. */
 function whyUnloaded(group: Group, { service, names }: AddingWait): Delay | undefined {
   const host = names.find((name) => serviceOn(group, name, service) === undefined);
   return host === undefined ? undefined : { missing: `${host} has not loaded ${service} yet` };
@@ -241,7 +241,7 @@ export function delayOf(
   if (waited > VIEW_AGE_MAX) requireNoFailure(group, wait);
   if (wait.kind === 'await-start') return whyUnstarted(group, wait, waited);
   if (wait.kind === 'await-promotion') return whyUnpromoted(group, wait, waited);
-  if (wait.kind === 'await-restartable') return whyUnloaded(group, wait);
+  if (wait.kind === 'await-loading') return whyUnloaded(group, wait);
   const delay =
     wait.kind === 'await-hosts' ? whyHostsUnready(cluster, wait) : whyBlocked(group, wait, waited);
   if (delay !== undefined && !delay.isBusy && waited > CHECK_AGE_MAX) requireListener(group);

@@ -37,10 +37,13 @@ export type AddingAction =
   | Of<'together', { requests: readonly HostRequest[] }>
   | Of<'configure-standby', { standby: NewStandby }>;
 
-/** A wait for a state in the leader's view, which is fetched from `host`. `names`: the hosts that have the service. */
+/**
+ * A wait for a state in the leader's view, which is fetched from `host`. `names`: the hosts that have the service.
+ * `fallback`: what else the user can do if that state does not come.
+ */
 export type AddingWait = Of<
-  'await-start' | 'await-promotion' | 'await-restartable' | 'await-hosts' | 'await-ready',
-  { host: Host; service: string; group: string; names: Names }
+  'await-start' | 'await-promotion' | 'await-loading' | 'await-hosts' | 'await-ready',
+  { host: Host; service: string; group: string; names: Names; fallback?: string | undefined }
 >;
 
 export type AddingStep = StepOf<AddingAction | AddingWait>;

@@ -2,8 +2,8 @@
 import { isIP, isIPv6 } from 'node:net';
 import { groupOption } from '@koi/lib/base/group-name';
 import { parseBoolean } from '@koi/lib/config/config-value';
-import { type FoundServer, listIn, type Written } from '@koi/lib/services/host-inventory';
-import { hasRole } from '@koi/lib/settings/shipped-agents';
+import { type AddressPurpose, isForDatabases } from '@koi/lib/services/client-addresses';
+import { type FoundServer, listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { DATABASE_KINDS, type DatabaseKind } from './database-kinds.ts';
 import type { Draft } from './service-draft.ts';
@@ -57,13 +57,21 @@ export function restartAdvice(edits: readonly string[], { group }: Draft): reado
   ];
 }
 
-/** Returns the agents of the group's services besides addresses, if all of them are databases. Otherwise none. */
-export function onlyDatabasesIn({ others, group, agent }: Draft): readonly string[] {
-  const neighbours = others
-    .filter((one) => one.group === group)
-    .map(({ written }) => `${written['agent']}`);
-  const agents = [agent.name, ...neighbours].filter((name) => !hasRole(name, 'address'));
-  return agents.every((name) => name in DATABASE_KINDS) ? agents : [];
+/** Returns the agents of all services in the new service's group, its own included. */
+function agentsIn({ others, group, agent }: Draft): readonly string[] {
+  const neighbours = others.filter((one) => one.group === group);
+  return [agent.name, ...neighbours.map(({ written }) => textIn(written, 'agent'))];
+}
+
+/** Returns what the settings of an address say about its purpose. */
+export function purposeIn(address: Written): AddressPurpose {
+  const flag = (name: string) => parseBoolean(textIn(address, name));
+  return { forDatabases: flag('for-databases'), foreignListener: flag('foreign-listener') };
+}
+
+/** Whether the databases of the new service's group have to listen on the address with these settings. */
+export function servesDatabases(address: Written, draft: Draft): boolean {
+  return isForDatabases(purposeIn(address), agentsIn(draft));
 }
 
 /**
@@ -76,8 +84,8 @@ export function requireListeners(
   draft: Draft,
   isManaged: boolean,
 ): void {
-  const agents = onlyDatabasesIn(draft);
-  if (parseBoolean(`${address['foreign-listener']}`) || agents.length === 0) return;
+  if (!servesDatabases(address, draft) || purposeIn(address).foreignListener) return;
+  const agents = agentsIn(draft).filter((name) => name in DATABASE_KINDS);
   const addresses = listIn(address, 'addresses').map(withoutPrefix);
   const mayAnswer = (one: Listener) =>
     hasHostName(one) || addresses.some((wanted) => listensOn(one, wanted));
@@ -93,6 +101,6 @@ export function requireListeners(
     isManaged
       ? `then run \`koi-admin restart${groupOption(draft.group)}\` on one host, and run this command again`
       : 'then run this command again, which restarts the servers',
-    'if the address is meant for another program, add the setting foreign-listener=yes',
+    'if the address is meant for another program, give it the setting for-databases=false',
   );
 }

@@ -1,18 +1,18 @@
 // The recipe for virtual addresses: it finds their interface, and refuses an address that a host has.
 
 import { BlockList, isIPv4 } from 'node:net';
-import { groupOption } from '@koi/lib/base/group-name';
-import { parseBoolean } from '@koi/lib/config/config-value';
 import { textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import {
   type Listener,
   listenAdviceFor,
-  onlyDatabasesIn,
+  purposeIn,
   requireListeners,
   restartAdvice,
+  servesDatabases,
   withoutPrefix,
 } from './address-listeners.ts';
+import { busiestHostOf, listeningOf, siteOf } from './address-purpose.ts';
 import type { Obstacles } from './obstacles.ts';
 import {
   installSteps,
@@ -127,9 +127,11 @@ export function addressRecipe(situation: Situation, obstacles: Obstacles): Recip
   const name =
     textIn(settings, 'interface') || (usesBgp ? 'lo' : findInterface(situation.targets, address));
   const newcomers = newcomersOf(situation);
+  const site = siteOf(situation);
+  const purposeful = { ...settings, ...site?.settings };
   if (newcomers.length > 0) {
     obstacles.try(() => requireCredentials(situation));
-    obstacles.try(() => requireListeners(listeners, settings, draft, true));
+    obstacles.try(() => requireListeners(listeners, purposeful, draft, true));
   }
   for (const host of newcomers) {
     obstacles.try(() => requireUnused(host, addresses), host);
@@ -139,37 +141,20 @@ export function addressRecipe(situation: Situation, obstacles: Obstacles): Recip
         host,
       );
   }
-  // koi adds the address to a local server's own, but only at that server's start.
-  const isForeign = parseBoolean(textIn(settings, 'foreign-listener')) === true;
-  const local = listeners.find(({ server }) => server.isLocalOnly && !isForeign);
-  if (local !== undefined && onlyDatabasesIn(draft).length > 0)
+  const local = listeners.find(({ server }) => server.isLocalOnly);
+  if (local !== undefined && servesDatabases(purposeful, draft))
     for (const host of newcomers)
       obstacles.try(() => requireNonlocalBind(host, addresses, local), host);
-  const needsRestart = local !== undefined && (newcomers.length > 0 || situation.awaitsRestart);
-  const restartsGroup = needsRestart && onlyDatabasesIn(draft).length > 0 && !situation.maintenance;
-  const restart = `koi-admin restart${groupOption(draft.group)}`;
+  const { unfinished, advice = [] } = local ? listeningOf(local, purposeful, situation) : {};
+  const edits =
+    purposeIn(settings).forDatabases === false ? [] : listenAdviceFor(listeners, addresses);
   return {
-    restartsGroup,
-    found: { interface: name },
+    first: busiestHostOf(situation),
+    unfinished,
+    found: { interface: name, ...site?.settings },
     preparation: newcomers.flatMap((host) => installSteps(host)),
-    remarks: [
-      ...unasked,
-      ...(restartsGroup
-        ? [
-            `${local.kind.title} has to restart to listen on the address. ` +
-              'That takes one switchover, which disconnects its clients',
-          ]
-        : []),
-    ],
-    advice: [
-      ...(needsRestart && !restartsGroup
-        ? [
-            `${local.kind.title} will listen on the address after its next restart. ` +
-              `If its clients need that, run \`${restart}\`.`,
-          ]
-        : []),
-      ...restartAdvice(listenAdviceFor(listeners, addresses), draft),
-    ],
+    remarks: [...unasked, ...(site ? [site.remark] : [])],
+    advice: [...advice, ...restartAdvice(edits, draft)],
     connection: addresses.join(', '),
   };
 }

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import { basename } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
-import { listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
+import { type FoundServer, listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { leavesClusterOpen, oldestMain } from '@koi/lib/settings/usual-cluster';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { startRemarks } from '../configuration/start-remarks.ts';
@@ -14,6 +14,7 @@ import {
   listenAdviceFor,
   requireListeners,
   restartAdvice,
+  servesDatabases,
   withoutPrefix,
 } from './address-listeners.ts';
 import type { DatabaseKind } from './database-kinds.ts';
@@ -26,7 +27,13 @@ import {
   serverOn,
   type WantedServer,
 } from './database-targets.ts';
-import { chooseFirst, describeData, type FirstServerChoice, hasUserData } from './first-server.ts';
+import {
+  chooseFirst,
+  describeData,
+  type FirstServerChoice,
+  type HostServer,
+  hasUserData,
+} from './first-server.ts';
 import type { Obstacles } from './obstacles.ts';
 import { type Draft, withAgent } from './service-draft.ts';
 import {
@@ -57,6 +64,24 @@ function wantedKey(
   return oldestMain(keys) ?? textInForce(agent, settings, 'cluster');
 }
 
+/** Returns the host that should come first if no server has data. An application may use an empty server too. */
+function hostInUse(situation: Situation, all: readonly HostServer[]): Target {
+  const { draft, targets, usual, residents, firstHost } = situation;
+  const having = (holds: (server: FoundServer) => boolean) =>
+    [usual, ...targets].find(
+      (one) =>
+        canBeMaster(one, draft) && all.some(({ host, server }) => host === one && holds(server)),
+    );
+  const installed = having(({ isRunning }) => isRunning) ?? having(() => true);
+  return (
+    targets.find(({ name }) => name === firstHost) ??
+    // A Redis without keys may still have clients, which keep its password.
+    having(({ password }) => password !== undefined) ??
+    (residents.length === 0 ? installed : undefined) ??
+    usual
+  );
+}
+
 /** Chooses the first host and its server. A host that has the service already keeps that role. */
 function choose(situation: Situation, key: string, kind: DatabaseKind): FirstServerChoice {
   const { draft, targets, promoted, usual } = situation;
@@ -66,9 +91,7 @@ function choose(situation: Situation, key: string, kind: DatabaseKind): FirstSer
   const named = targets.find(({ name }) => name === textIn(draft.settings, 'first-host'));
   const holders = targets.filter(({ hasService }) => hasService);
   const holder = promoted ?? named ?? holders.find((host) => host === usual) ?? holders[0];
-  // A Redis without keys may still have clients, which keep its password.
-  const inUse = all.find(({ server }) => server.password !== undefined)?.host;
-  if (!holder?.hasService) return chooseFirst(all, named, inUse ?? usual, kind);
+  if (!holder?.hasService) return chooseFirst(all, named, hostInUse(situation, all), kind);
   return { first: holder, model: all.find(({ host }) => host === holder)?.server };
 }
 
@@ -156,12 +179,23 @@ function remarksOn(goal: WantedServer, others: readonly Target[]): readonly stri
       : `koi starts ${title} on that host`,
     server.isLocalOnly &&
       `it listens on localhost only, and will also listen on ${first.address || "the host's address"} ` +
-        "and on the group's virtual addresses, but nowhere else",
+        'and on the virtual addresses that are meant for it, but nowhere else',
     server.archives &&
       'it archives its WAL: every host must be able to reach that archive, ' +
         'or its disk will fill up after it takes over',
     ...others.map((host) => fateOf(host, goal)),
   ].filter((one) => typeof one === 'string');
+}
+
+/** Returns what speaks for the first host, and how to choose the master instead if no data would be lost. */
+function choiceOf(
+  { first, model, kind, draft }: WantedServer,
+  { usual }: Situation,
+): Pick<Recipe, 'whyFirst' | 'otherwise'> {
+  if (model !== undefined && hasUserData(model))
+    return { whyFirst: `the data of ${kind.title} are on ${first.name}` };
+  if (draft.existing !== undefined) return {};
+  return { otherwise: `to start with the server on ${usual.name}, use first-host=${usual.name}` };
 }
 
 function fateOf(host: Target, goal: WantedServer): string {
@@ -229,10 +263,12 @@ function clientsOf(
   const hosts = eligible
     // If ssh needs the address, so do clients.
     .map(({ name, destination }) => (isIP(destination) === 0 ? name : destination));
-  const [virtual] = addressesFor(draft).flatMap((written) => listIn(written, 'addresses'));
+  const [virtual] = addressesFor(draft)
+    .filter((written) => !model?.isLocalOnly || servesDatabases(written, draft))
+    .flatMap((written) => listIn(written, 'addresses'));
   const address = withoutPrefix(virtual ?? 'ADDRESS');
   const place = group === '' ? '' : ` --name ${group}-address --group ${group}`;
-  const addition = `add-service virtual-ip address=ADDRESS/32${place}`;
+  const addition = `add-service virtual-ip address=ADDRESS/32 for-databases=true${place}`;
   const edits = listenAdviceFor(listenersAmong(eligible, goal), [address]);
   // A new standby may get the primary's line, with its own address.
   const copies = eligible.filter((host) => !host.hasService && !keepsData(host, goal));
@@ -295,6 +331,7 @@ export function databaseRecipe(
   const preparations = newcomers.map((host) => obstacles.try(() => prepareHost(host, goal), host));
   return {
     first,
+    ...choiceOf(goal, situation),
     found,
     remarks: [...remarks, ...warnings],
     losses: newcomers.flatMap((host) => lossesOn(host, goal, situation.targets)),

@@ -40,17 +40,33 @@ function covers(host: Target, rival: Target): boolean {
   return own.files >= CLEAR_LEAD * other.files && own.bytes >= other.bytes;
 }
 
-function chooseFirst({ draft, targets, promoted, usual }: Situation): Target {
+function chooseFirst({
+  draft,
+  targets,
+  promoted,
+  usual,
+  home,
+  master,
+  residents,
+}: Situation): Target {
   const named = promoted ?? targets.find(({ name }) => name === draft.settings['first-host']);
   if (named !== undefined) return named;
-  const fullest = [usual, ...targets].find((host) => targets.every((rival) => covers(host, rival)));
+  const preferred = contentOf(home).files > 0 ? home : usual;
+  const fullest = [preferred, ...targets].find((host) =>
+    targets.every((rival) => covers(host, rival)),
+  );
   // If only others have files, they may be those of an application that koi does not run yet.
   const isInUse = contentOf(usual).files > 0 || fullest === usual;
   const first = applicationsOf(draft).length === 0 ? fullest : isInUse && usual;
   if (first) return first;
   throw refused(
     `koi cannot tell which host has the right files: ${targets.map(describeContent).join(', ')}`,
-    'choose one with first-host=HOST. That host becomes master, and files that differ on the other hosts are set aside',
+    residents.length === 0
+      ? 'choose one with first-host=HOST. That host becomes master, and files that differ on the other hosts are set aside'
+      : `if the application runs on the master, add first-host=${master || 'HOST'}. Files that differ on the other hosts are then set aside`,
+    ...(residents.length === 0
+      ? []
+      : ['otherwise make its host the master first, with `koi-admin promote`']),
   );
 }
 
@@ -95,7 +111,7 @@ function rsyncSteps(host: Target): readonly AddingStep[] {
 
 /** Returns the part of the `add-service` plan that is specific to directories. */
 export function filesRecipe(situation: Situation): Recipe {
-  const { draft } = situation;
+  const { draft, usual } = situation;
   const first = chooseFirst(situation);
   requireDirectories(first, situation);
   const port = choosePort(situation);
@@ -104,6 +120,10 @@ export function filesRecipe(situation: Situation): Recipe {
   const filled = newcomers.filter((host) => host !== first && contentOf(host).files > 0);
   return {
     first,
+    ...(!('first-host' in draft.settings) && {
+      whyFirst: `the files seem to be in use on ${first.name}, which has the most`,
+      otherwise: `to use the files of ${usual.name}, and set the others aside, add first-host=${usual.name}`,
+    }),
     port,
     found: { 'first-host': first.name, ...(!isUsualPort && { port: `${port}` }) },
     remarks: [

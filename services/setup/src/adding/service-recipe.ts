@@ -23,8 +23,6 @@ export interface VolumeSurvey {
   readonly holders: readonly Holder[];
   /** A random UUID, which is used unless an interrupted command has chosen one. */
   readonly newId: string;
-  /** The master of the service's group. Empty: it has none. */
-  readonly master: string;
   readonly isManual: boolean;
 }
 
@@ -40,9 +38,15 @@ export interface Situation {
   readonly targets: readonly Target[];
   /** The default host for the service's first start: the present master, if possible. */
   readonly usual: Target;
+  /** The host that keeps an application which runs on several. Unlike `usual`, it does not spread new groups. */
+  readonly home: Target;
+  /** The master of the service's group. Empty: it has none. */
+  readonly master: string;
+  /** The names of the services that a change of that master would move. */
+  readonly residents: readonly string[];
   /** The host on which the service is promoted already. */
   readonly promoted: Target | undefined;
-  /** Only for several units: the name of the host on which all of them start. */
+  /** The name of the host that was chosen already: for several units together, or before koi installed a server. */
   readonly firstHost?: string;
   /** Only for a virtual address: the database servers of its group, and why others could not be asked. */
   readonly listeners: readonly Listener[];
@@ -59,6 +63,9 @@ export interface Situation {
 export interface Recipe {
   /** The host that has to be the first master. */
   readonly first?: Target | undefined;
+  /** What the service has on that host, and how the user can start it elsewhere. Both are for a refusal. */
+  readonly whyFirst?: string | undefined;
+  readonly otherwise?: string | undefined;
   /** The settings that were found on the hosts. */
   readonly found?: Written;
   /** What the user has to know before anything is changed. */
@@ -67,8 +74,8 @@ export interface Recipe {
   readonly losses?: readonly string[];
   /** The kinds of data that koi would destroy, and whose loss the settings do not accept yet. */
   readonly risks?: readonly Risk[];
-  /** Whether the group's databases have to restart once the service runs. */
-  readonly restartsGroup?: boolean;
+  /** Why koi will not be READY until the user has done what `advice` says. */
+  readonly unfinished?: string | undefined;
   /** Steps that install or create what is missing. Afterwards the hosts are surveyed again. */
   readonly preparation?: readonly AddingStep[];
   /** The steps that run before the checks. */
@@ -77,6 +84,11 @@ export interface Recipe {
   readonly blank?: { readonly source: Target; readonly hosts: readonly Target[] };
   /** The steps that run after the checks, and before the service starts. */
   readonly takeover?: readonly AddingStep[];
+  /** The steps that run on the other hosts once the service works on the first, and what to do if it does not. */
+  readonly lateTakeover?: {
+    readonly steps: readonly AddingStep[];
+    readonly fallback?: string | undefined;
+  };
   /** On these hosts the agent's dry run must succeed, although the service is no database. */
   readonly tried?: readonly Target[];
   /** The port on which the hosts reach each other, if the service is no database. */

@@ -79,14 +79,14 @@ function requireCompatible(drafts: readonly Draft[]): void {
 
 /** The host on which koi runs one of the units, or else the one with most active units. The master wins a tie. */
 function firstHostOf(all: Several<AddingSurvey>): string {
-  const [{ usual, targets }] = all;
+  const [{ home, targets }] = all;
   const active = all
     .flatMap((one) => one.targets)
     .filter(({ inventory }) => inventory.unit?.isActive);
   const countOn = (host: string) => active.filter(({ name }) => name === host).length;
   const busiest = targets.reduce(
     (best, one) => (countOn(one.name) > countOn(best.name) ? one : best),
-    usual,
+    active.length === 0 ? all[0].usual : home,
   );
   return (all.find(({ promoted }) => promoted)?.promoted ?? busiest).name;
 }

@@ -3,9 +3,10 @@
 import { listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { fullTimerName, fullUnitName } from '@koi/lib/services/unit-name';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { canBeMaster } from './adding-survey.ts';
 import { requestStep } from './adding-work.ts';
 import { withAgent } from './service-draft.ts';
-import { newcomersOf, type Recipe, type Situation } from './service-recipe.ts';
+import { newcomersOf, type Recipe, type Situation, type Target } from './service-recipe.ts';
 
 function timerIn(settings: Written): string {
   return fullTimerName(textIn(settings, 'unit'));
@@ -27,12 +28,19 @@ export function requireOwnJob({ draft, targets }: Situation, services: readonly 
   );
 }
 
+/** Returns the master or, for the first service of a group, a host on which the timer runs. */
+function usualFor({ draft, targets, residents, usual, home, maintenance }: Situation): Target {
+  if (residents.length > 0 || maintenance) return usual;
+  const runs = (host: Target) => host.inventory.timer?.isActive && canBeMaster(host, draft);
+  return [home, ...targets].find(runs) ?? usual;
+}
+
 /**
  * Returns the part of the `add-service` plan that is specific to a timer. It disables the timer everywhere, and stops
  * it on the standbys. On the master it keeps running, and so keeps its schedule.
  */
 export function timerRecipe(situation: Situation): Recipe {
-  const { draft, targets, promoted, usual, firstHost } = situation;
+  const { draft, targets, promoted, firstHost } = situation;
   const unit = timerIn(draft.settings);
   const twin = withAgent(draft.others, draft.agent.name).find(
     ({ written }) => timerIn(written) === unit,
@@ -41,7 +49,7 @@ export function timerRecipe(situation: Situation): Recipe {
     throw refused(`the service ${twin.name} already manages the timer ${unit}`);
   const units = withAgent(draft.others, 'systemd-unit').map(({ written }) => written);
   requireOwnJob(situation, units);
-  const first = promoted ?? targets.find(({ name }) => name === firstHost) ?? usual;
+  const first = promoted ?? targets.find(({ name }) => name === firstHost) ?? usualFor(situation);
   const latest = Math.max(...targets.map(({ inventory }) => inventory.timer?.lastRun ?? 0));
   return {
     first,

@@ -77,19 +77,33 @@ const AT_RISK = withServers(server({ ...SHOP, risks: [UNLOGGED] }));
 
 const PLANS: readonly Row[] = [
   {
-    title: 'servers that are configured for localhost restart to listen on a new address',
+    title: 'servers that are configured for localhost need a restart, which is left to the user',
     a: local(1),
     b: local(2),
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /has to restart to listen.*adds \S+ on b.*restarts the servers one at a time.*READY/s,
+    says: /adds \S+ on b.*runs on a\. Not READY: .* only after a restart\n.*run `koi-admin restart`/s,
   },
   {
-    title: 'next to an application they do not, since the address may be meant for that',
+    title: 'next to an application they stay off the address, which may be meant for that',
     a: { ...local(1), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
     b: { ...local(2), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /will listen on the address after its next restart/,
-    omits: /restarts the servers/,
+    says: /\nREADY.*does not listen on this address.*for-databases: true/s,
+  },
+  {
+    title: 'so they do next to a web server that koi does not manage yet',
+    a: { ...local(1), ports: [443] },
+    b: local(2),
+    line: 'virtual-ip address=192.0.2.9/32',
+    says: /a web server runs on a.*\n {2}for-databases: false\n.*\nREADY.*does not listen on this address/s,
+  },
+  {
+    title: 'for-databases overrules the web server',
+    a: { ...local(1), ports: [443] },
+    b: local(2),
+    line: 'virtual-ip address=192.0.2.9/32 for-databases=true',
+    says: /for-databases: true\n.*To finish, run `koi-admin restart`/s,
+    omits: /web server|do not restart/,
   },
   {
     title: 'a loss that the command line accepts needs no question',
@@ -304,11 +318,11 @@ const PLANS: readonly Row[] = [
     says: /installs mariadb-backup on a\n.*installs mariadb-server 10.11, mariadb-backup on b/s,
   },
   {
-    title: 'the other services move to the host with the data',
-    a: { ...mariadb(), services: ADDRESS },
-    b: { ...mariadb(SHOP), services: ADDRESS },
+    title: 'clients of a database connect to the address of its group',
+    a: { ...mariadb(SHOP), services: ADDRESS },
+    b: { ...mariadb(), services: ADDRESS },
     line: 'mariadb',
-    says: /makes b master, which also moves the other services there.*\/\/192\.0\.2\.10\/shop/s,
+    says: /runs on a.*\/\/192\.0\.2\.10\/shop/s,
   },
   {
     title: "Red Hat's MariaDB gets its first data",
@@ -381,12 +395,12 @@ const PLANS: readonly Row[] = [
   {
     title: 'a unit stays where it runs, and comes before an address',
     a: {
-      unit: { isActive: false, isEnabled: true },
+      unit: { isActive: true, isEnabled: true },
       services: { '50-address': 'agent: virtual-ip' },
     },
-    b: { unit: { isActive: true, isEnabled: true } },
+    b: { unit: { isActive: false, isEnabled: true } },
     line: 'systemd-unit unit=nginx',
-    says: /unit: nginx.service.*\ndisables nginx.service on a\ndisables nginx.service on b\n.*adds 40-nginx on b/s,
+    says: /unit: nginx.service.*\ndisables nginx.service on a\n.*\ndisables nginx.service on b\nadds 40-nginx on b/s,
   },
   {
     title: 'a unit that runs everywhere stops on the standbys',

@@ -89,6 +89,16 @@ function serve(world: AddingWorld, { host, request }: HostRequest, effect: Effec
       });
     if (request.kind === 'make-password' && !(request.file in passwords))
       machine.change({ passwords: { ...passwords, [request.file]: `${++world.passwordsMade}` } });
+    if (request.kind === 'disable-unit') {
+      const { units, unit: usual } = machine.has;
+      const present = units?.[request.unit]?.unit ?? usual;
+      const unit = {
+        ...present,
+        isEnabled: false,
+        isActive: !request.stops && !!present?.isActive,
+      };
+      machine.change({ units: { ...units, [request.unit]: { unit } } });
+    }
     if (request.kind === 'configure-pooler')
       machine.change({ pooler: { port: 6432, isConfigured: true } });
     if (request.kind === 'place')
@@ -97,8 +107,17 @@ function serve(world: AddingWorld, { host, request }: HostRequest, effect: Effec
 }
 
 function perform(world: AddingWorld, action: Action & { host: Host }, effect: Effect): void {
-  // These hosts have no servers that could restart.
-  if (action.kind === 'restart-all') return;
+  // A rolling restart ends with a switchover.
+  if (action.kind === 'restart-all') {
+    const next = world.hosts.find(({ name }) => name !== world.masters.get(action.group ?? ''));
+    const switchover = {
+      kind: 'promote',
+      name: next?.name ?? '',
+      group: action.group ?? '',
+    } as const;
+    perform(world, { ...switchover, host: action.host }, effect);
+    return;
+  }
   // An order has its effect on the host that it names.
   const host = { ...action.host, ...('name' in action && { name: action.name }) };
   effect(host, action.kind, (machine) => {
@@ -202,10 +221,11 @@ function executorOn(world: AddingWorld): AddingExecutor {
 export function addService(
   world: AddingWorld,
   session: CommandRun,
-  line: string,
+  line: string | readonly string[],
   options: AddingOptions = {},
 ) {
-  return addServiceOn(executorOn(world))(session, line.split(' '), { via: 'w', ...options });
+  const words = typeof line === 'string' ? line.split(' ') : line;
+  return addServiceOn(executorOn(world))(session, words, { via: 'w', ...options });
 }
 
 /** Types the command on new hosts. `said`: all that it has printed, with its error. */

@@ -37,12 +37,13 @@ test('each unit becomes a service with its own settings, and none waits for a ch
 
 test('units in a list start at --priority, on the host that runs most of them', async (t) => {
   const idle = { unit: { ...RUNS, isActive: false } };
-  const a = { units: { 'two.service': idle } };
-  const { paths, said } = await add('systemd-unit unit=[one,two]', a, {}, { priority: 80 });
-  t.deepEqual(paths, ['80-one', '81-two']);
+  const a = { services: {}, units: { 'two.service': idle } };
+  const b = { services: {} };
+  const { world, said } = await add('systemd-unit unit=[one,two]', a, b, { priority: 80 });
+  t.like(world.host('b').services, [{ priority: 80 }, { priority: 81 }]);
   t.deepEqual(said.match(/makes . master|stops and.*/g), [
-    'stops and disables one.service on a',
     'makes b master',
+    'stops and disables one.service on a',
   ]);
 });
 
