@@ -22,6 +22,17 @@ export type Prevented = (typeof PREVENTED)[number];
 /** R5: the warning of the agent `files` that a host has set files aside. */
 export const ASIDE_CHECK = 'files-set-aside';
 
+/** M20: the check that warns of a nearly full disk. If it fails and prevents serving, the master hands over. */
+export const ROOM_CHECK = 'disk-has-room';
+
+/** The same for a file system that moves with the role, so that no other host has more room. */
+export const VOLUME_ROOM_CHECK = 'volume-has-room';
+
+/** Whether a check is about the room that is left for a service's data. */
+export function isOfRoom({ name }: Pick<Check, 'name'>): boolean {
+  return name === ROOM_CHECK || name === VOLUME_ROOM_CHECK;
+}
+
 /** K6: the checks under which koi-runner reports how the packages and paths in a service's key `same` differ. */
 export const SAME_CHECKS = { packages: 'same-packages', files: 'same-files' } as const;
 

@@ -39,6 +39,12 @@ export function testLogs(kind: ServerKind): void {
       spawnSync('cp', ['/dev/zero', filler]);
       trial.begin(t, from, `insert into shop.large values ('${'x'.repeat(10_000)}')`);
       await trial.untilAnswer(from, WAITING, '1');
+      t.regex(await trial.untilCheck(from, 'disk-has-room', 'failed'), /logs is full/);
+      // The standby cannot get the half of a transaction, which is no reason to drop it.
+      await trial.untilCheck(from, 'commits-flow', 'warning');
+      const end = Date.now() + 3_000;
+      await trial.until('a stalled standby would be gone', () => Date.now() > end, [from]);
+      t.deepEqual(trial.leader.leaving, []);
       if (hasRoomAgain) rmSync(filler);
       const { code, said } = trial.run(from, 'demote', { KOI_REASON: 'planned', KOI_TIME: '6000' });
       t.is(code, 0);

@@ -1,6 +1,6 @@
 // The probes of a simulated agent: a write to the disk, a new client, and a login to each other host.
 
-import type { Probe, Probes } from '../../../services/agent/src/core/facts/check.ts';
+import type { Probe, Probes, Room } from '../../../services/agent/src/core/facts/check.ts';
 import type { Invocation } from '../../../services/agent/src/core/facts/invocation.ts';
 import type { Servers, SimServer } from './sim-server.ts';
 
@@ -10,6 +10,7 @@ type Failure = Omit<NonNullable<Probe['failure']>, 'since'>;
 
 const NO_ANSWER: Failure = { kind: 'silent', why: 'it does not answer', hasWaited: true };
 const NO_SPACE: Failure = { kind: 'refused', why: 'no space is left' };
+const NO_ROOM: Room = { level: 'full', directory: 'the data', lacks: 'space', wanted: 2 ** 30 };
 const WRONG_PASSWORD: Failure = { kind: 'refused', why: 'the password is wrong' };
 
 export class ServerProbes {
@@ -34,7 +35,12 @@ export class ServerProbes {
       if (name === host || (before && this.#servers.now < before.triedAt + LOGS_IN_EVERY)) continue;
       this.#logins.set(name, this.#after(before, this.#logIn(name)));
     }
-    return { disk: this.#disk, client: this.#client, logins: this.#logins };
+    return {
+      ...(troubles.lacksRoom && { room: NO_ROOM }),
+      disk: this.#disk,
+      client: this.#client,
+      logins: this.#logins,
+    };
   }
 
   #logIn(host: string): Failure | undefined {

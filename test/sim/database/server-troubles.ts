@@ -4,6 +4,8 @@
 export interface HostTroubles {
   /** `slow`: only flushes notice it. `full`: it refuses koi's writes. `hung`: it answers no write. */
   disk?: 'slow' | 'full' | 'hung' | undefined;
+  /** The agent's measurement shows a full disk too, so a master hands over (M20). */
+  lacksRoom?: boolean;
   /** The file system of the data is not mounted. */
   isUnmounted?: boolean;
   /** The data directory has a user's files that pg_rewind would remove. */

@@ -3,6 +3,7 @@ import { editorOf, type Mutant } from './mutant.ts';
 
 const preparation = editorOf('services/runner/src/core/service/preparation.ts');
 const trial = editorOf('services/elector/src/core/choice/switchover-trial.ts');
+const fullDisk = editorOf('services/elector/src/core/choice/full-disk.ts');
 const orders = editorOf('services/elector/src/core/mastership/order-verdicts.ts');
 const parts = editorOf('services/runner/src/core/runner-parts.ts');
 const planned = editorOf('services/elector/src/core/mastership/leader-switchover.ts');
@@ -55,6 +56,27 @@ export const SWITCHOVER_MUTANTS: readonly Mutant[] = [
     edits: [trial('RESTART_TIME: Duration = 5_000', 'RESTART_TIME: Duration = 500_000')],
     story: 'a-failed-switchover-goes-back',
     promise: { mustHold: 'r-c is master at the end' },
+  },
+  {
+    name: 'a master with a full disk keeps its role',
+    rule: 'M20',
+    edits: [fullDisk('FULL_MIN: Duration = 15_000', 'FULL_MIN: Duration = 1_500_000')],
+    story: 'a-full-disk-moves-the-role-once',
+    promise: { mustHold: 'r-a is master at the end' },
+  },
+  {
+    name: 'a full disk moves the role back and forth',
+    rule: 'M20',
+    edits: [fullDisk('RETURN_AFTER: Duration = 3_600_000', 'RETURN_AFTER: Duration = 0')],
+    story: 'a-full-disk-moves-the-role-once',
+    promise: { mustHold: 'r-a is master at the end' },
+  },
+  {
+    name: 'a disk that is full for a moment moves the role',
+    rule: 'M20',
+    edits: [fullDisk('FULL_MIN: Duration = 15_000', 'FULL_MIN: Duration = 1_000')],
+    story: 'two-full-disks-move-nothing',
+    promise: { mustHold: 'r-b is master at the end' },
   },
   {
     name: 'a forced switchover goes back',

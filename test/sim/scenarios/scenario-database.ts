@@ -35,9 +35,9 @@ function mysqlOf(server: SimServer): MysqlServer {
 /** Sentences that say what is wrong with a host from now on, or is right again. */
 const HOST_TROUBLES: Readonly<Record<string, HostTroubles>> = {
   'has a slow disk': { disk: 'slow' },
-  'has a full disk': { disk: 'full' },
+  'has a full disk': { disk: 'full', lacksRoom: true },
   'has a hung disk': { disk: 'hung' },
-  'has a good disk': { disk: undefined },
+  'has a good disk': { disk: undefined, lacksRoom: false },
   'loses its mount': { isUnmounted: true },
   'gets its mount': { isUnmounted: false },
   'has foreign files': { hasForeignFiles: true },

@@ -13,6 +13,7 @@ import { type CallSettings, settingsOf } from '../io/call-settings.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import { replaceDurably, textOf } from '../io/owned-files.ts';
 import { outputOf, runProgram } from '../io/programs.ts';
+import { RoomWatch } from '../io/room-watch.ts';
 import { now, waitAtMost } from '../io/waiting.ts';
 import { type Link, secretOf } from './configuration.ts';
 import type { DrbdFindings } from './core/decisions.ts';
@@ -39,6 +40,14 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
   #resource!: Resource;
   #stamp!: StampFile;
   #survey!: OwnerSurvey;
+  readonly #volumeRoom = new RoomWatch(
+    () => ({ directories: [this.#settings.directory] }),
+    () => this.#agent.wake(),
+  );
+  readonly #notesRoom = new RoomWatch(
+    () => ({ directories: [this.#resource.notes.folder] }),
+    () => this.#agent.wake(),
+  );
   /** The generation that DRBD last reported. `key` describes the state for which it is valid. */
   #generation: { readonly key: string; readonly value: Generation } | undefined;
   /** The size of the volume when the file system was last resized. */
@@ -75,6 +84,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const device = this.#device;
     const generation = await this.#generationOf(device, timeout);
     const mounted = device?.role === 'Primary' && isMounted(settings.minor, settings.directory);
+    this.#measureRoom(mounted);
     const { marks } = resource.notes;
     const { volumeBytes, link } = resource;
     const hasCopy = settings.hosts.includes(this.#invocation.host);
@@ -109,11 +119,21 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,
       hasVolumeGrown: mounted && volumeBytes > this.#resizedToBytes,
       fileSystemErrors: mounted ? resource.fileSystemErrors : 0,
+      volumeRoom: this.#volumeRoom.room,
+      notesRoom: this.#notesRoom.room,
       countsUsage: /^[^#]*usage-count\s+(yes|ask)/m.test(
         textOf('/etc/drbd.d/global_common.conf') ?? '',
       ),
       successor: this.#call.successor,
     };
+  }
+
+  /** Only a status measures, since a measurement could keep the volume busy during a demotion. */
+  #measureRoom(isMounted: boolean): void {
+    if (!isMounted) this.#volumeRoom.forget();
+    if (this.#invocation.action !== 'status') return;
+    if (isMounted) void this.#volumeRoom.refresh();
+    void this.#notesRoom.refresh();
   }
 
   async perform(step: DrbdStep, task: Task): Promise<DrbdFindings | undefined> {

@@ -17,6 +17,7 @@ import { FILES_SETTINGS, type FilesSettings } from '../io/agent-settings.ts';
 import { type CallSettings, settingsOf } from '../io/call-settings.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import { namesIn } from '../io/owned-files.ts';
+import { RoomWatch } from '../io/room-watch.ts';
 import { now, unlessAborted, waitAtMost } from '../io/waiting.ts';
 import type { ForeignChanges } from './core/foreign-changes.ts';
 import { markAfterLoss, promotedMark } from './core/mark.ts';
@@ -66,6 +67,10 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   readonly #service = process.env['KOI_SERVICE'] ?? '';
   readonly #aside: string;
   readonly #transport = new Transport(this, () => this.#master);
+  readonly #disks = new RoomWatch(
+    () => ({ directories: this.directories.map(({ facts }) => facts.path) }),
+    () => this.agent.wake(),
+  );
   #call!: CallSettings;
   #settings!: FilesSettings;
   #master: MasterFiles | undefined;
@@ -135,6 +140,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
         kind: 'idle',
       },
       directories: this.directories.map(({ facts }) => facts),
+      room: this.#disks.room,
       mark: this.marks.mark,
       fault: this.#fault ?? this.marks.failure,
       mayLose: this.#settings.mayLose,
@@ -206,7 +212,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
 
   async #look(): Promise<void> {
     try {
-      await this.#inspect();
+      await Promise.all([this.#inspect(), this.#disks.refresh()]);
       const isDue = this.#fault !== undefined || now() > this.#checkedAt + CHECKS_HOST_EVERY;
       const { last, other } = this.#filesAside;
       if (isDue || last + other < 10 || !existsSync(this.#aside)) await this.#countAside();

@@ -3,14 +3,25 @@ import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { isFull } from '@koi/lib/base/full-file-system';
-import { writeSynced } from './owned-files.ts';
+import type { Room } from '../core/facts/check.ts';
+import { isFull as isOutOfRoom, writeSynced } from './owned-files.ts';
 import { Refusal } from './repeated-probe.ts';
 
-/** Errors of a disk that works. Another host's disk would soon be just as full. */
-const ORDINARY = ['ENOSPC', 'EDQUOT', 'EACCES', 'EPERM', 'ENOENT'];
+/** Errors of a disk that works, other than a lack of room. */
+const ORDINARY = ['EACCES', 'EPERM', 'ENOENT'];
 
 /** The free bytes below which a disk counts as full. A small write would still fit into the last few bytes. */
 const ROOM_MIN = 2 ** 20;
+
+/** A disk has refused a write for lack of room. Only a write reveals a user's quota. */
+export class DiskFull extends Refusal {
+  readonly room: Room;
+
+  constructor(directory: string, error: unknown) {
+    super(messageOf(error));
+    this.room = { level: 'full', directory, lacks: hasCode(error, 'EDQUOT') ? 'quota' : 'unknown' };
+  }
+}
 
 /**
  * Writes, syncs and removes a file of this name once on each file system of the directories. Rejects if that fails:
@@ -18,16 +29,17 @@ const ROOM_MIN = 2 ** 20;
  */
 export async function probeDisks(directories: readonly string[], name: string): Promise<void> {
   const devices = new Set<number>();
-  try {
-    for (const directory of directories) {
+  for (const directory of directories) {
+    try {
       const { dev } = await stat(directory);
       if (devices.has(dev)) continue;
       devices.add(dev);
       const file = join(directory, name);
       await writeSynced(file, 'koi tries this disk\n').finally(() => rm(file, { force: true }));
+    } catch (error) {
+      if (isOutOfRoom(error)) throw new DiskFull(directory, error);
+      throw ORDINARY.some((code) => hasCode(error, code)) ? new Refusal(messageOf(error)) : error;
     }
-  } catch (error) {
-    throw ORDINARY.some((code) => hasCode(error, code)) ? new Refusal(messageOf(error)) : error;
   }
 }
 

@@ -1,8 +1,11 @@
 // What every database tries again and again, as a client or a takeover would (A4): its disks, a new connection to its
 // own server, and a login at each peer.
 import type { Duration } from '@koi/lib/base/time';
-import type { Probes } from '../core/facts/check.ts';
+import type { Probes, Room } from '../core/facts/check.ts';
+import { leastRoom } from '../core/rules/disk-room.ts';
+import { DiskFull } from './disk-probe.ts';
 import { RepeatedProbe } from './repeated-probe.ts';
+import { RoomWatch, type Storage } from './room-watch.ts';
 import { NoAnswer, within } from './waiting.ts';
 
 /** The interval between two probes of the disks. */
@@ -18,6 +21,8 @@ const SUSPECT_DISK_EVERY: Duration = 1_000;
 export interface Attempts<Peer> {
   /** Writes to the disks. Absent if a takeover writes nothing. */
   readonly disk?: () => Promise<void>;
+  /** Returns the places of the data, whose free space is then watched. */
+  readonly storage?: () => Storage | Promise<Storage>;
   /** Opens a new connection to this host's server. */
   readonly client: () => Promise<unknown>;
   /** Logs in to a peer's server, and resolves with its answer. */
@@ -39,14 +44,18 @@ export class TakeoverProbes<Peer = void> {
   readonly #logIn: Attempts<Peer>['logIn'];
   readonly #onChange: () => void;
   readonly #disk: RepeatedProbe | undefined;
+  readonly #room: RoomWatch | undefined;
+  /** The disk that had no room for the last test write. */
+  #refusing: Room | undefined;
   readonly #client: RepeatedProbe<unknown>;
   readonly #logins = new Map<string, RepeatedProbe<Peer>>();
 
   /** `onChange` is called when a probe begins or ceases to fail. */
-  constructor({ disk, client, logIn }: Attempts<Peer>, onChange: () => void) {
+  constructor({ disk, storage, client, logIn }: Attempts<Peer>, onChange: () => void) {
     this.#logIn = logIn;
     this.#onChange = onChange;
-    this.#disk = disk && new RepeatedProbe(disk, onChange);
+    this.#disk = disk && new RepeatedProbe(() => this.#write(disk), onChange);
+    this.#room = storage && new RoomWatch(storage, onChange);
     this.#client = new RepeatedProbe(client, onChange);
   }
 
@@ -54,7 +63,13 @@ export class TakeoverProbes<Peer = void> {
     const logins = [...this.#logins].flatMap(([host, { result }]) =>
       result ? [[host, result] as const] : [],
     );
-    return { disk: this.#disk?.result, client: this.#client.result, logins: new Map(logins) };
+    const rooms = [this.#room?.room, this.#refusing].filter((room) => room !== undefined);
+    return {
+      ...(rooms.length > 0 && { room: leastRoom(rooms) }),
+      disk: this.#disk?.result,
+      client: this.#client.result,
+      logins: new Map(logins),
+    };
   }
 
   /** What a host has answered at the last login, if that has succeeded. */
@@ -68,6 +83,7 @@ export class TakeoverProbes<Peer = void> {
    */
   async refresh(peers: readonly string[], schedules: Schedules | undefined): Promise<void> {
     for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
+    const room = this.#room?.refresh();
     if (schedules === undefined) {
       this.forgetClient();
       return await this.#disk?.refreshAndWait(SUSPECT_DISK_EVERY);
@@ -75,7 +91,7 @@ export class TakeoverProbes<Peer = void> {
     const disk = this.#disk?.refresh(DISK_EVERY);
     const client = this.#client.refresh(schedules.client.every, schedules.client.circumstances);
     const logins = peers.map((host) => this.#refreshLogin(host, schedules.login(host)));
-    await Promise.all([disk, client, ...logins]);
+    await Promise.all([room, disk, client, ...logins]);
   }
 
   /** Logs in to each peer again, and resolves when all attempts have ended. */
@@ -85,6 +101,18 @@ export class TakeoverProbes<Peer = void> {
 
   forgetClient(): void {
     this.#client.forget();
+  }
+
+  async #write(attempt: () => Promise<void>): Promise<void> {
+    try {
+      await attempt();
+      this.#refusing = undefined;
+    } catch (error) {
+      // The free space explains most refusals, and has the better remedy.
+      if (error instanceof DiskFull) await this.#room?.repeat();
+      this.#refusing = error instanceof DiskFull ? error.room : undefined;
+      throw error;
+    }
   }
 
   #refreshLogin(host: string, { every, circumstances }: Schedule): Promise<void> {

@@ -352,6 +352,7 @@ export class MysqlObserver {
       server: {
         ...server,
         followers,
+        ...(seen.isLogStuck && { isLogStuck: true }),
         synchronousStandbys: synchronousStandbysInForce(users, isEnabled, replication),
       },
       serverStatus,

@@ -32,6 +32,12 @@ async function probeData(instance: MysqlInstance): Promise<void> {
   await checkRoom([...directories, ...forStart]);
 }
 
+/** Returns the directories of the data, the binary log and the relay log. A primary may become a standby. */
+function storageOf(instance: MysqlInstance): readonly string[] {
+  const { data, places } = instance;
+  return [data, logDirectoryOf(instance), dirname(resolve(data, places.relayLog || 'relay'))];
+}
+
 export class MysqlProbes {
   readonly #instance: MysqlInstance;
   readonly #probes: TakeoverProbes;
@@ -44,6 +50,7 @@ export class MysqlProbes {
     this.#probes = new TakeoverProbes(
       {
         disk: () => probeData(instance),
+        storage: () => ({ directories: storageOf(instance) }),
         client: async () => (await instance.openLocal()).close(),
         logIn: (host) => this.#logIn(host),
       },

@@ -2,6 +2,8 @@
 // It also looks for tables that a takeover would empty, and compares a standby with its primary.
 // And it moves the slots that keep WAL for the other hosts.
 
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Check, Probes } from '../core/facts/check.ts';
@@ -79,6 +81,13 @@ function asWithheld(error: unknown): never {
   throw new Withheld(`${messageOf(error)}. If this persists, grant that privilege to the role koi`);
 }
 
+/** Returns the directories of the data, the WAL and the tablespaces. Each may be on a file system of its own. */
+async function storageOf(data: string): Promise<readonly string[]> {
+  const links = join(data, 'pg_tblspc');
+  const tablespaces = (await readdir(links)).map((name) => join(links, name));
+  return [data, join(data, 'pg_wal'), ...tablespaces];
+}
+
 export class PostgresProbes {
   readonly #instance: Instance;
   readonly #probes: TakeoverProbes<Peer>;
@@ -98,6 +107,7 @@ export class PostgresProbes {
     this.#probes = new TakeoverProbes(
       {
         disk: () => this.#tryDisks(),
+        storage: async () => ({ directories: await storageOf(instance.data) }),
         client: async () => (await openLocal(instance.address)).close(),
         logIn: (host) => this.#logIn(host),
       },

@@ -5,12 +5,14 @@ import { join } from 'node:path';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { ListeningWatch } from '../io/listening-watch.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
+import { RoomWatch, type Storage } from '../io/room-watch.ts';
 import { NEW_RELEASE, runsReplacedProgram } from '../io/server-processes.ts';
+import { awaitFirstResults } from '../io/takeover-probes.ts';
 import { now } from '../io/waiting.ts';
 import { configurationIn, wantsAof } from './configuration.ts';
 import { addressesIn } from './core/differences.ts';
 import { type DiskPoint, pointIn } from './core/disk-data.ts';
-import type { RedisServer, RedisSnapshot } from './core/snapshot.ts';
+import type { Answering, RedisServer, RedisSnapshot } from './core/snapshot.ts';
 import { timeoutDuringStall } from './core/stalled-server.ts';
 import { promotionIn } from './core/value.ts';
 import { fileSettingsIn, pointOf, setAsideIn } from './data-files.ts';
@@ -28,6 +30,9 @@ const SAMPLE_EVERY: Duration = 100;
 /** A dump may be so many bytes larger than the last one. */
 const GROWTH = 65_536;
 
+/** koi warns unless a dump would fit that is this many times as large as the last one. */
+const DUMP_MARGIN = 1.25;
+
 /** The states of a process that is stopped, or waits for a disk. */
 const STALLED = ['D', 'T', 't'];
 
@@ -42,6 +47,8 @@ export class RedisObserver {
   readonly #probes: RedisProbes;
   /** Whether the disk has room for a dump. It is a probe, since an observation must not wait for a disk that hangs. */
   readonly #room = new RepeatedProbe(() => this.#hasRoom());
+  readonly #disk: RoomWatch;
+  #lackedRoomAt: Instant | undefined;
   readonly #listening = new ListeningWatch('bind');
   #config: ReadonlyMap<string, string> | undefined;
   /** The first of the consecutive observations that have found the process stalled. */
@@ -50,6 +57,10 @@ export class RedisObserver {
   constructor(instance: RedisInstance) {
     this.#instance = instance;
     this.#probes = new RedisProbes(instance);
+    this.#disk = new RoomWatch(
+      () => this.#storage(),
+      () => instance.agent.wake(),
+    );
   }
 
   async observe(timeout: Duration, isThorough: boolean): Promise<RedisSnapshot> {
@@ -58,7 +69,7 @@ export class RedisObserver {
     if (server.kind === 'stopped') this.#probes.forget();
     if (server.kind === 'answering' && isThorough) {
       void this.#room.refresh(ANSWER_MAX);
-      await this.#probes.refresh(server);
+      await Promise.all([this.#probes.refresh(server), this.#measureDisk(server)]);
     }
     const [since, fromAof] = run.read('loaded').trim().split(' ');
     const given = run.has('old-password') ? 'both' : 'given';
@@ -79,6 +90,8 @@ export class RedisObserver {
     return {
       settings,
       pending: [...pending, ...(isReplaced ? [NEW_RELEASE] : [])],
+      room: this.#disk.room,
+      lackedRoomAt: this.#lackedRoomAt,
       warnings: checks,
       needed: call.needed,
       successor: call.successor,
@@ -164,6 +177,26 @@ export class RedisObserver {
     const failure = this.#room.result?.failure;
     if (failure === undefined) return this.#room.value;
     return failure.hasWaited ? undefined : false;
+  }
+
+  /** If the server refuses writes, the rules need to know at once whether a full disk is the cause. */
+  async #measureDisk({ refusal }: Answering): Promise<void> {
+    const measuring = refusal === undefined ? this.#disk.refresh() : this.#disk.repeat();
+    await awaitFirstResults(measuring, this.#instance.invocation.isSealing, {
+      usual: 300,
+      inSeal: 0,
+    });
+    if ((this.#disk.room?.level ?? 'enough') !== 'enough') this.#lackedRoomAt = now();
+  }
+
+  /** The server writes each dump next to the last one. Without the command CONFIG, its file names the directory. */
+  async #storage(): Promise<Storage> {
+    const filed = () => configurationIn(this.#instance.settings.configuration);
+    const directory = this.#config?.get('dir') ?? filed().directory;
+    const name = (this.#config ?? filed()).get('dbfilename') ?? 'dump.rdb';
+    // There may be no dump yet.
+    const dump = await stat(join(directory, name)).catch(() => undefined);
+    return { directories: [directory], neededBytes: (dump?.size ?? 0) * DUMP_MARGIN };
   }
 
   async #hasRoom(): Promise<boolean | undefined> {

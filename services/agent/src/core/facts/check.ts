@@ -19,7 +19,21 @@ export interface Probe {
   };
 }
 
+/** How much room is left on a disk with data. */
+export type Room =
+  | { readonly level: 'enough' }
+  | ({
+      readonly level: 'low' | 'full';
+      readonly directory: string;
+    } /** A write has been refused, although the file system reports free space. */ & (
+      | { readonly lacks: 'quota' | 'unknown' }
+      /** `wanted`: how many free bytes or inodes end the shortage. */
+      | { readonly lacks: 'space' | 'inodes'; readonly wanted: number }
+    ));
+
 export interface Probes {
+  /** The fullest disk of the data. Absent until it has been measured. */
+  readonly room?: Room | undefined;
   /** A write to each disk of the data, with a sync. */
   readonly disk: Probe | undefined;
   /** A new connection to this host's server. */

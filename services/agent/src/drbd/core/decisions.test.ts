@@ -290,6 +290,16 @@ const ROWS: Readonly<Record<string, Row>> = {
     { steps: '', failed: 'disk-takes-writes' },
     { frozenSince: 0 },
   ],
+  'a full volume is reported under a name that moves no role': [
+    {},
+    { volumeRoom: { level: 'full', directory: '/srv', lacks: 'unknown' } },
+    { ending: 'promoted', failed: 'volume-has-room' },
+  ],
+  'a full disk under its notes is reported, and the master stays': [
+    {},
+    { notesRoom: { level: 'full', directory: '/var', lacks: 'unknown' } },
+    { ending: 'promoted', failed: 'disk-has-room' },
+  ],
   'a handler that has failed is called again': [
     setOf('a'),
     device({ ...WAITING, isFrozen: true }),

@@ -1,10 +1,12 @@
 // What the agent `drbd` reports to koi: positions, the standby's progress, and checks.
 import type { Duration } from '@koi/lib/base/time';
+import { VOLUME_ROOM_CHECK } from '@koi/lib/protocol/service-health';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import type { Repair } from '../../core/facts/check.ts';
 import { adminCommand } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
+import { roomChecks } from '../../core/rules/disk-room.ts';
 import { isAttached, isComparing, isPaired } from './device-state.ts';
 import { type Doubt, doubtAbout, hasCompleteCopy, hasData, hasOutlastedPeer } from './doubts.ts';
 import { invitationIn } from './invitation.ts';
@@ -185,7 +187,15 @@ const NO_COPY: CheckRule<DrbdSituation> = {
 };
 
 function checksOf(situation: DrbdSituation) {
-  return evaluateChecks(hasCopy(situation) ? CHECKS : [NO_COPY], situation, situation.now);
+  const { volumeRoom, notesRoom, now } = situation;
+  if (!hasCopy(situation)) return evaluateChecks([NO_COPY], situation, now);
+  return [
+    // The other host has the same file system, so a full volume must not move the role.
+    ...roomChecks(volumeRoom, now, { name: VOLUME_ROOM_CHECK }),
+    ...evaluateChecks(CHECKS, situation, now),
+    // The application writes on, whatever happens to the notes.
+    ...roomChecks(notesRoom, now, { stopsWrites: false }),
+  ];
 }
 
 /**

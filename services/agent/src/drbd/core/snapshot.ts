@@ -1,6 +1,7 @@
 // The facts, the memory and the steps that the rules of the agent `drbd` work with.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { CallFacts, CallMemory, Outcome } from '../../core/facts/call-memory.ts';
+import type { Room } from '../../core/facts/check.ts';
 import type { Member } from '../../core/facts/invocation.ts';
 import type { Rule } from '../../core/rules/rule-table.ts';
 import type { DeviceState, Generation } from './device-state.ts';
@@ -67,6 +68,9 @@ export interface DrbdSnapshot {
   readonly hasVolumeGrown: boolean;
   /** How many errors ext4 has recorded. Only known while the volume is mounted. */
   readonly fileSystemErrors: number;
+  /** The room on the volume while it is mounted, and on the disk of koi's notes. Absent: not measured. */
+  readonly volumeRoom?: Room | undefined;
+  readonly notesRoom?: Room | undefined;
   /** DRBD's global configuration allows its tools to send usage reports to their developers. */
   readonly countsUsage: boolean;
   /** In `before-demote`: the host that will take over, or empty. */

@@ -6,6 +6,7 @@ import { type Check, checkOf } from '../../core/facts/check.ts';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
 import { howToAccept } from '../../core/rules/accepted-losses.ts';
+import { roomChecks } from '../../core/rules/disk-room.ts';
 import { firstHostChecks } from '../../core/rules/first-host.ts';
 import type { Directory, FilesSituation, Following, Serving } from './snapshot.ts';
 import { incompleteOf, tokensIn, valueFor, whyIncomplete } from './value.ts';
@@ -111,6 +112,7 @@ function commonChecks(situation: FilesSituation, missing?: string): readonly Che
   const { now, fault, invocation } = situation;
   const refusal = fault ?? firstOf(situation, (one) => one.refusal) ?? missing;
   return [
+    ...roomChecks(situation.room, now),
     checkOf('can-copy', 'failed', refusal, now),
     checkOf(
       'knows-owners',

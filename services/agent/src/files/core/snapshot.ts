@@ -2,6 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { DataPoint } from '@koi/lib/protocol/in-sync-set';
 import type { CallFacts, CallMemory, Outcome } from '../../core/facts/call-memory.ts';
+import type { Room } from '../../core/facts/check.ts';
 import type { Master } from '../../core/facts/invocation.ts';
 import type { Lack, Mark } from './mark.ts';
 
@@ -65,6 +66,8 @@ export interface FilesSnapshot {
   readonly isStarted: boolean;
   readonly role: Serving | Following | { readonly kind: 'idle' };
   readonly directories: readonly Directory[];
+  /** The fullest disk of the directories. Absent until it has been measured. */
+  readonly room?: Room | undefined;
   readonly mark: Mark;
   /** What keeps this host from copying or being copied, with the remedy. */
   readonly fault: string | undefined;

@@ -3,6 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import { validated } from '../../io/answer-form.ts';
 import { errorText } from '../core/server-errors.ts';
+import { slowCommits } from '../core/slow-work.ts';
 import type { Dialect } from './dialect.ts';
 import { Count, isServerError, type MysqlSession, Text } from './session.ts';
 
@@ -261,6 +262,11 @@ export function isClient(one: Connection): boolean {
   );
 }
 
+/** Whether the connection waits for disk space. The wait lasts for up to a minute after somebody has made room. */
+export function waitsForRoom({ state }: Connection): boolean {
+  return state === 'Waiting for someone to free space';
+}
+
 /** Whether the connection's commit waits for a semi-synchronous confirmation. */
 export function waitsForStandby({ state }: Connection): boolean {
   return state.startsWith('Waiting for semi');
@@ -293,6 +299,8 @@ export async function variableOf(session: MysqlSession, name: string): Promise<s
 export interface Replication {
   /** Replicas, koi's accounts, and commits that wait. */
   readonly connections: readonly Connection[];
+  /** Whether commits wait for the disk of the binary log, and none for a standby. */
+  readonly isLogStuck: boolean;
   /** Whether commits wait now, and how many replicas confirm them. */
   readonly waits: boolean;
   readonly clients: number;
@@ -332,6 +340,8 @@ export async function replicationOf(session: MysqlSession, dialect: Dialect): Pr
     )?.Value;
   return {
     connections,
+    isLogStuck:
+      !all.some(waitsForStandby) && (all.some(waitsForRoom) || slowCommits(all).length > 0),
     waits: statusOf('status') === 'ON',
     clients: Number(statusOf('clients') ?? 0),
     eventChanges: status

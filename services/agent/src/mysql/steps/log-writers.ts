@@ -8,17 +8,12 @@ import { becomesTrue } from '../../io/waiting.ts';
 import { slowCommits } from '../core/slow-work.ts';
 import { logDirectoryOf } from '../server/data-facts.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import { type Connection, waitsForStandby } from '../server/questions.ts';
+import { waitsForRoom, waitsForStandby } from '../server/questions.ts';
 import { clientsOf } from './clients.ts';
 
 /** Whether the file system of the binary logs is full. */
 export async function isLogDiskFull(instance: MysqlInstance): Promise<boolean> {
   return (await findFullDirectory([logDirectoryOf(instance)])) !== undefined;
-}
-
-/** Whether the connection waits for disk space. The wait lasts for up to a minute after somebody has made room. */
-function waitsForRoom({ state }: Connection): boolean {
-  return state === 'Waiting for someone to free space';
 }
 
 /**

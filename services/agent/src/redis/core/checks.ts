@@ -11,6 +11,7 @@ import {
   probeResultOf,
 } from '../../core/rules/check-table.ts';
 import { differenceChecks } from '../../core/rules/differences.ts';
+import { roomChecks } from '../../core/rules/disk-room.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { inheritanceChecks } from '../../core/rules/turned-roles.ts';
 import { hasUnboundedBuffer } from './read-replica-rules.ts';
@@ -199,7 +200,12 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
         'serving',
       ),
     ];
-  const own = evaluateChecks(REDIS_CHECKS, { ...situation, server }, now);
+  // Depending on its configuration, the server refuses writes as soon as a dump does not fit, or never.
+  const stopsWrites = server.refusal !== undefined;
+  const own = [
+    ...roomChecks(situation.room, now, { stopsWrites }),
+    ...evaluateChecks(REDIS_CHECKS, { ...situation, server }, now),
+  ];
   const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
   return probes.comparison
     ? [...own, ...differenceChecks(probes.comparison, intentions, now)]

@@ -1,7 +1,7 @@
 // What the agent has just seen of its Redis server.
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { DataPoint } from '@koi/lib/protocol/in-sync-set';
-import type { Bytes, Check, Probe, Probes } from '../../core/facts/check.ts';
+import type { Bytes, Check, Probe, Probes, Room } from '../../core/facts/check.ts';
 import type { Comparison } from '../../core/rules/differences.ts';
 import type { Inheritance } from '../../core/rules/turned-roles.ts';
 import type { DiskPoint } from './disk-data.ts';
@@ -136,6 +136,9 @@ export interface Loaded {
 export interface RedisSnapshot {
   /** What waits for a restart of the server, apart from a password. */
   readonly pending: readonly string[];
+  /** The disk of its files, and the last time that it was short of room. Absent: not measured, and never. */
+  readonly room?: Room | undefined;
+  readonly lackedRoomAt?: Instant | undefined;
   /** The warnings about its addresses. */
   readonly warnings: readonly Check[];
   readonly settings: ServerSettings;

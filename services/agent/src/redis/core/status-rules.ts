@@ -1,5 +1,5 @@
 // `status`: whether the server has failed depends on what its clients notice.
-import type { Duration } from '@koi/lib/base/time';
+import { type Duration, LONG_AGO } from '@koi/lib/base/time';
 import { lastOutcome, outcomeOf } from '../../core/facts/call-memory.ts';
 import { isMaster } from '../../core/facts/invocation.ts';
 import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
@@ -35,6 +35,9 @@ const SCRIPT_END_MAX: Duration = 5_000;
  */
 const UNREACHABLE_MAX: Duration = 10_000;
 const FULL_MAX: Duration = 30_000;
+
+/** The time that a server gets for a successful save, once its disk has room again. */
+const NEXT_SAVE_MAX: Duration = 30_000;
 
 const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
   {
@@ -138,12 +141,18 @@ function whyNobodyIsServed({
   return `the server has not accepted a new client or served an existing one for ${limit / 1_000} s (${failure.why})`;
 }
 
+/** M20: whether a lack of room explains that the server cannot save. The leader then moves the role. */
+function hasLackedRoom({ lackedRoomAt = LONG_AGO, now }: RedisSituation): boolean {
+  return now - lackedRoomAt < NEXT_SAVE_MAX;
+}
+
 const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
   {
     name: 'give-way-to-a-replica-that-can-save',
-    about: 'A master that refuses writes has failed if a replica can save them.',
+    about:
+      'A master that refuses writes, although its disk has room, has failed if a replica can save them.',
     move: (situation) =>
-      situation.server.refusal === undefined
+      situation.server.refusal === undefined || hasLackedRoom(situation)
         ? undefined
         : giveWay(situation, (host) => `${host} is able to save writes, so it is taking over`),
   },

@@ -3,6 +3,7 @@ import type { ChoiceRule } from '../facts/rule-names.ts';
 import { type Candidate, PREFERENCES } from './preferences.ts';
 import type { RuleInput } from './rule-input.ts';
 import { choose, drawbacksOf, electable, prefer, withoutDrawbacks } from './rules.ts';
+import { fullDiskReason } from './switchover-trial.ts';
 
 /** A runner's place in the ranking, with the rule that puts it there. */
 export interface Rank {
@@ -32,7 +33,11 @@ export function ranking(input: RuleInput): readonly Rank[] {
 function laterPlace(entry: Candidate, before: Candidate, { charter, options }: RuleInput): Rank {
   const runner = entry.name;
   if (before.name === charter.target) {
-    return { runner, rule: 'target', reason: `an administrator requested ${before.name}` };
+    const reason =
+      fullDiskReason(charter.decisions) === undefined
+        ? `an administrator requested ${before.name}`
+        : `koi is handing over to ${before.name}`;
+    return { runner, rule: 'target', reason };
   }
   const shared = drawbacksOf(before, options.promotionHold).map(({ rule }) => rule);
   const drawback = drawbacksOf(entry, options.promotionHold).find(

@@ -2,7 +2,7 @@
 // else the best by `preferences.ts`.
 
 import type { Duration } from '@koi/lib/base/time';
-import type { Rejection } from '../facts/charter.ts';
+import type { Charter, Rejection } from '../facts/charter.ts';
 import type { ChoiceRule } from '../facts/rule-names.ts';
 import { rejection, unheardRejection } from './eligibility.ts';
 import { onlyCurrentHost } from './last-master.ts';
@@ -12,7 +12,7 @@ import { type ReportedEntry, uptimeNow } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { lastMasterOf, missedServices } from './service-differences.ts';
 import { slownessOf } from './successor-time.ts';
-import { undoneSwitchoverReason } from './switchover-trial.ts';
+import { fullDiskReason, undoneSwitchoverReason } from './switchover-trial.ts';
 
 /** The chosen runner with the reason, and why the others were rejected. */
 export interface Chosen {
@@ -60,14 +60,26 @@ export function choose(input: RuleInput): Choice {
   const candidates = electable(input);
   const target = candidates.find((entry) => entry.name === charter.target);
   if (target !== undefined) {
-    const isReturn = undoneSwitchoverReason(charter.decisions) !== undefined;
-    const reason = isReturn ? 'it served before the switchover' : 'an administrator requested it';
-    return { chosen: target, rule: 'target', reason, rejections };
+    return { chosen: target, rule: 'target', reason: whyTarget(charter), rejections };
   }
   const { preferred, held } = withoutDrawbacks(candidates, input.options.promotionHold);
   const best = prefer(preferred);
   if (best === undefined) return { chosen: undefined, rejections };
   return { ...best, rejections: [...rejections, ...held] };
+}
+
+function whyTarget({ decisions }: Charter): string {
+  if (undoneSwitchoverReason(decisions) !== undefined) return 'it served before the switchover';
+  return fullDiskReason(decisions) ?? 'an administrator requested it';
+}
+
+/** Returns the best of the electable runners that `isFit` accepts, or undefined if there is none. */
+export function bestElectable(
+  input: RuleInput,
+  isFit: (runner: string) => boolean,
+): string | undefined {
+  const fit = electable(input).filter(({ name }) => isFit(name));
+  return prefer(withoutDrawbacks(fit, input.options.promotionHold).preferred)?.chosen.name;
 }
 
 /**

@@ -58,14 +58,28 @@ export function isOnTrial({ returnTo, master, target }: Charter): boolean {
 
 /** Returns why koi has undone the last switchover. Undefined if it has not, or another change has followed. */
 export function undoneSwitchoverReason(decisions: readonly Decision[]): string | undefined {
-  const index = decisions.findLastIndex(({ rule }) => rule === 'switchback');
+  return ownSwitchover('switchback', decisions)?.text;
+}
+
+/** M20: returns why the master hands over, if the last switchover is due to its full disk. */
+export function fullDiskReason(decisions: readonly Decision[]): string | undefined {
+  const decision = ownSwitchover('full-disk', decisions);
+  return decision && `a disk of ${decision.subject} is full`;
+}
+
+/** Returns the decision by which koi itself has begun the last change of master, if it has this rule. */
+function ownSwitchover(
+  wanted: Decision['rule'],
+  decisions: readonly Decision[],
+): Decision | undefined {
+  const index = decisions.findLastIndex(({ rule }) => rule === wanted);
   const isOvertaken = decisions
     .slice(index + 1)
     .some(({ rule, kind }) => kind === 'decision' && !FOLLOWERS.includes(rule));
-  return isOvertaken ? undefined : decisions[index]?.text;
+  return isOvertaken ? undefined : decisions[index];
 }
 
-/** The decisions that belong to a switchback, or have nothing to do with it. */
+/** The decisions that belong to such a switchover, or have nothing to do with it. */
 const FOLLOWERS: readonly Decision['rule'][] = ['target', 'released', 'leader', 'restart'];
 
 /** Counts the times of one trial. The next leader begins anew, which only makes the trial longer. */

@@ -54,6 +54,9 @@ export const CHANGE = {
   /** The same for a watchdog that would not reset its host (W1). */
   watchdogFailed: 'watchdog-failed',
   watchdogWorks: 'watchdog-works',
+  /** The same for a disk with data that is full, or nearly so. */
+  diskSpaceLow: 'disk-space-low',
+  disksHaveRoom: 'disks-have-room',
   /** The same for a certificate that expires within 90 days. */
   certificateExpires: 'certificate-expires',
   certificatesLast: 'certificates-last',
@@ -129,7 +132,14 @@ type GivingUpRule = (typeof GIVING_UP)[number];
 export const GIVING_UP_RULES: readonly EventRule[] = GIVING_UP;
 
 type DecisionRule =
-  ChoiceRule | OrderRule | EndingRule | GivingUpRule | 'leader' | 'accept-loss' | 'switchback';
+  | ChoiceRule
+  | OrderRule
+  | EndingRule
+  | GivingUpRule
+  | 'leader'
+  | 'accept-loss'
+  | 'switchback'
+  | 'full-disk';
 
 export type EventRule = DecisionRule | ChangeRule | UnknownRule;
 

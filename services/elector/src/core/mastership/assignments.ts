@@ -11,7 +11,7 @@ import { resumableFrom } from '../choice/resumption.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { SealRequest } from '../choice/seal-request.ts';
 import { describeArrival } from '../choice/service-homes.ts';
-import { isOnTrial, undoneSwitchoverReason } from '../choice/switchover-trial.ts';
+import { fullDiskReason, isOnTrial, undoneSwitchoverReason } from '../choice/switchover-trial.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
 import { leaseFor } from '../facts/lease-lengths.ts';
 import { reliedOnFor } from '../leadership/peers.ts';
@@ -226,7 +226,10 @@ export class Assignments {
     if (committed.target !== undefined && committed.target !== holder) {
       if (undoneSwitchoverReason(committed.decisions))
         return `the role goes back to ${committed.target}`;
-      return `an administrator requested ${committed.target} as master`;
+      return (
+        fullDiskReason(committed.decisions) ??
+        `an administrator requested ${committed.target} as master`
+      );
     }
     // M8: during maintenance no report makes a master step down.
     const report = entry?.name === holder ? entry.report : undefined;

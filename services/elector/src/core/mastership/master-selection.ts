@@ -1,5 +1,5 @@
 // Decides who is master of one group of services. A master is replaced only after it was released or counted out, and
-// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, M19, S2, L3).
+// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, M19, M20, S2, L3).
 
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
@@ -7,6 +7,7 @@ import { describeChoice, withAuthor } from '../choice/choice-text.ts';
 import type { DataQuestion } from '../choice/data-question.ts';
 import { dataReports, unchangedData } from '../choice/data-reports.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
+import { FullDiskHandover } from '../choice/full-disk.ts';
 import {
   awaitedTarget,
   describeLostHolder,
@@ -66,6 +67,7 @@ export class MasterSelection {
   readonly #seal: SealRequest;
   readonly #declines = new RepeatedDeclines();
   readonly #trial = new SwitchoverTrial();
+  readonly #fullDisk = new FullDiskHandover();
   /** Whether the charter that this leader inherited knew runners. A first start waits for them. */
   readonly #knewRunners: boolean;
   /** The number of decisions about the master that wait for their commit. Meanwhile nothing else is decided. */
@@ -97,6 +99,7 @@ export class MasterSelection {
   /** Makes the decision that is due. Returns what the leader waits for; undefined if nothing, or only a commit. */
   decide(now: Instant): Waiting | undefined {
     this.#reviewTrial(now);
+    this.#leaveFullDisk(now);
     const { draft } = this.#replication;
     this.#startedAt = Math.min(this.#startedAt, now);
     if (draft.maintenance) {
@@ -149,6 +152,13 @@ export class MasterSelection {
     const end = this.#trial.review(this.ruleInput(now));
     if (end?.note !== undefined) this.#commit(end.change, end.note, now);
     else if (end !== undefined) this.#dependencies.timeline.propose(end.change, undefined, now);
+  }
+
+  /** M20: begins a switchover if the master's disk is full. */
+  #leaveFullDisk(now: Instant): void {
+    const wall = this.#dependencies.wallOffset() + now;
+    const handover = this.#fullDisk.review(this.ruleInput(now), wall);
+    if (handover !== undefined) this.#commit(handover.change, handover.note, now);
   }
 
   /** M5: cancels a switchover whose target can no longer be master. */
@@ -382,6 +392,7 @@ export class MasterSelection {
       this.#targetGivenUpAt,
       ...this.#declines.deadlines(),
       ...this.#trial.deadlines(),
+      ...this.#fullDisk.deadlines(),
     ];
   }
 }

@@ -11,6 +11,12 @@ import type { ClusterView } from '../facts/view.ts';
 /** Events that end a master's epoch without choosing the next master. */
 const ENDINGS: readonly EventRule[] = ['released', 'counted-out', 'confirmed-down', CHANGE.demoted];
 
+/** Decisions that begin a switchover. They are about the master, or about its successor. */
+const ORDERS: Readonly<Record<'toLeave' | 'toTakeOver', readonly EventRule[]>> = {
+  toLeave: ['stop', 'full-disk'],
+  toTakeOver: ['promote', 'switchback'],
+};
+
 /** Changes that show that a master is lost. */
 const LOSSES: readonly EventRule[] = [CHANGE.notHeard, CHANGE.failed, CHANGE.stopped];
 
@@ -80,7 +86,7 @@ export function failovers(
   function read(event: Decision): void {
     const { subject, rule } = event;
     const isHolder = subject === holder;
-    const isOrder = isHolder ? rule === 'stop' : rule === 'promote' || rule === 'switchback';
+    const isOrder = (isHolder ? ORDERS.toLeave : ORDERS.toTakeOver).includes(rule);
     if (isChoice(event)) {
       choose(event);
     } else if (rule === CHANGE.promoted) {
@@ -216,7 +222,12 @@ export function failovers(
       -Infinity;
     const began = Math.max(maintainedAt, Math.min(leftAt ?? heardAt ?? detectedAt, demotedAt));
     const gap = promotedAt === undefined ? undefined : Math.max(0, promotedAt - began);
-    return { ...draft, gap, events: draft.events.sort((a, b) => a - b) };
+    const numbers = draft.events.sort((a, b) => a - b);
+    // M20: it runs like a switchover, but nobody has planned it, and people have to hear of it.
+    const isEscape = events.some(
+      ({ number, rule }) => number === numbers[0] && rule === 'full-disk',
+    );
+    return { ...draft, planned: draft.planned && !isEscape, gap, events: numbers };
   });
 }
 

@@ -15,6 +15,7 @@ export const TOPICS = {
   leftovers: { good: CHANGE.nothingLeftBehind, bad: CHANGE.stopFailed },
   files: { good: CHANGE.noFilesAside, bad: CHANGE.filesSetAside },
   watchdog: { good: CHANGE.watchdogWorks, bad: CHANGE.watchdogFailed },
+  disks: { good: CHANGE.disksHaveRoom, bad: CHANGE.diskSpaceLow },
   certificates: { good: CHANGE.certificatesLast, bad: CHANGE.certificateExpires },
 } as const;
 

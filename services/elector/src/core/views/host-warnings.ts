@@ -4,7 +4,12 @@
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { outageWarning } from '@koi/lib/protocol/outage-warning';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
-import { ASIDE_CHECK, type Check, isOfComparison } from '@koi/lib/protocol/service-health';
+import {
+  ASIDE_CHECK,
+  type Check,
+  isOfComparison,
+  isOfRoom,
+} from '@koi/lib/protocol/service-health';
 import { checksAgainst, describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { ReportedEntry } from '../choice/roster.ts';
 import {
@@ -75,6 +80,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
     ...active.flatMap(({ name, report }) => checkWarnings(name, report, isShownWithVerdict)),
     ...untried,
     ...heardRunners(source).flatMap(({ name, report }) => asideWarnings(name, report)),
+    ...heardRunners(source).flatMap(({ name, report }) => checkWarnings(name, report, isOfRoom)),
     ...disabledEverywhere(active),
     ...failedProxies(source),
     ...strictPairs(source),

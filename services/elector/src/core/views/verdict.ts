@@ -2,6 +2,7 @@
 // and have no rules of their own.
 import { groupOption } from '@koi/lib/base/group-name';
 import { isComplete } from '@koi/lib/protocol/report';
+import { VOLUME_ROOM_CHECK } from '@koi/lib/protocol/service-health';
 import { MEANINGS, worstFirst } from '@koi/lib/protocol/verdict-impact';
 import {
   awaitedAnswer,
@@ -127,7 +128,11 @@ function outagesOn({ name, state, report }: RunnerView, view: NamedView): readon
     const against = checksAgainst('serving', own);
     const checks = against.length > 0 ? against : containedOutages(own);
     if (checks[0] === undefined) return [];
-    const cause = { ...failedCheckOn(name, checks[0]), remedy };
+    const isOnAllHosts = checks[0].name === VOLUME_ROOM_CHECK;
+    const advice = isOnAllHosts
+      ? `fix that on ${name}, since the other host has the same volume`
+      : remedy;
+    const cause = { ...failedCheckOn(name, checks[0]), remedy: advice };
     return reasonFrom('not-serving', cause, describeFailedChecks(name, checks));
   });
   if (failing.length > 0 || !isCurrent || isComplete(report.services)) return failing;

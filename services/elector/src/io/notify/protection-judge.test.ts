@@ -49,6 +49,9 @@ const STUCK: Part = {
 const ASIDE: Part = {
   runners: runnersWith({ name: 'files-set-aside', result: 'warning', text: '2 files' }),
 };
+const LOW: Part = {
+  runners: runnersWith({ name: 'disk-has-room', result: 'warning', text: '/db is nearly full' }),
+};
 /** The watchdog of the standby b has failed. */
 const withoutWatchdog = (state: RunnerState): Part => {
   const watchdog = {
@@ -297,6 +300,25 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       [60, READY],
     ],
     ['db on a: 2 files', 'no host reports set-aside files any more'],
+  ],
+  [
+    'a disk that is nearly full, except for moments, and then has room',
+    [
+      ...repeated(5, [
+        [60, LOW],
+        [10, READY],
+      ]),
+      [60, READY],
+    ],
+    ['db on a: /db is nearly full', 'no host reports a full or nearly full disk any more'],
+  ],
+  [
+    'a disk that is nearly full, and a host that has not started its services since',
+    [
+      [60, LOW],
+      [60, { runners: [...runners, { ...master, name: 'b', state: 'live', report: reportOf(1) }] }],
+    ],
+    ['db on a: /db is nearly full'],
   ],
   [
     'files that are set aside, while a host is silent',

@@ -16,6 +16,7 @@ import {
   type Topic,
   transitionOf,
 } from '../../core/timeline/protection-events.ts';
+import { diskStateOf } from './disk-topic.ts';
 import { asideStateOf } from './files-topic.ts';
 import { leftoverStateOf } from './leftover-topic.ts';
 import { PlannedWork } from './planned-work.ts';
@@ -134,7 +135,10 @@ export class ProtectionJudge {
       // A cluster that is still being set up has no outage.
       if (!isNew) standings.push([TOPICS.outage, outageStateOf(group)]);
       standings.push([TOPICS.archive, archiveStateOf(group)], [TOPICS.files, asideStateOf(group)]);
-      standings.push([TOPICS.leftovers, leftoverStateOf(group)]);
+      standings.push(
+        [TOPICS.leftovers, leftoverStateOf(group)],
+        [TOPICS.disks, diskStateOf(group)],
+      );
       // All groups of a host share its watchdog and its certificate.
       if (group.name === undefined)
         standings.push(
@@ -254,6 +258,8 @@ const STILL = {
   [CHANGE.nothingLeftBehind]: undefined,
   [CHANGE.watchdogFailed]: 'a watchdog is still not working',
   [CHANGE.watchdogWorks]: undefined,
+  [CHANGE.diskSpaceLow]: 'a disk is still low on space',
+  [CHANGE.disksHaveRoom]: undefined,
   [CHANGE.certificateExpires]: 'a certificate still has to be renewed',
   [CHANGE.certificatesLast]: undefined,
   [CHANGE.up]: undefined,

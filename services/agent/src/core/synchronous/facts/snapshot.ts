@@ -80,6 +80,11 @@ export interface Primary extends Answering {
   readonly impostors: readonly string[];
   /** The end of a complete record on its disk, as late as one is known. */
   readonly complete: bigint;
+  /**
+   * Commits wait for this server's own disk, and none for a standby. `position` may then include a transaction that the
+   * standbys cannot get yet. Absent: no.
+   */
+  readonly isLogStuck?: boolean;
 }
 
 /** Work that has to end before a promotion does, such as the rollback of a long statement. */

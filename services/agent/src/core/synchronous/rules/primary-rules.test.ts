@@ -32,6 +32,13 @@ const joining = (flushed: bigint, offset: bigint, more = {}) =>
     followers: [follower('b', { flushed, ...more })],
   });
 
+const lacking = (more: { isLogStuck?: true }) =>
+  primary({
+    synchronousStandbys: { needed: 1, hosts: ['b'] },
+    followers: [follower('b', { flushed: AT.offset - 1n })],
+    ...more,
+  });
+
 const joins = (...hosts: readonly string[]) => ends('promoted', { replicas: { hosts } });
 
 const ROWS: readonly Row[] = [
@@ -48,6 +55,20 @@ const ROWS: readonly Row[] = [
     ON_A,
     ends('promoted'),
     { before: [[0, withoutClients(4_000n, false)]], now: 60_000 },
+  ],
+  [
+    'that cannot write its log keeps a standby that lacks the unfinished transaction',
+    lacking({ isLogStuck: true }),
+    PAIR,
+    joins('b'),
+    { before: [[0, lacking({ isLogStuck: true })]], now: 60_000 },
+  ],
+  [
+    'that can write drops such a standby',
+    lacking({}),
+    PAIR,
+    joins(),
+    { before: [[0, lacking({})]], now: 60_000 },
   ],
   ['lets a standby join at once that lacks little', joining(0n, 5_000n), ALONE, joins('b')],
   ['lets none join before it has seen its speed', joining(0n, 10n * MB), ALONE, joins()],

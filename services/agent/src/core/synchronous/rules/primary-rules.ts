@@ -9,7 +9,7 @@ import { type Situation, valueToStore } from '../facts/agent-situation.ts';
 import { lagOf } from '../facts/lag.ts';
 import type { Primary } from '../facts/snapshot.ts';
 import type { CommonRule } from './agent-rule.ts';
-import { diskHangsSince, IDLE_STATUS_INTERVAL } from './readiness.ts';
+import { diskHangsSince, IDLE_STATUS_INTERVAL, idleFor } from './readiness.ts';
 import { hasCaughtUp, workingStandbys } from './replication-progress.ts';
 import { areSynchronousStandbysInForce, setSynchronousStandbys } from './synchronous-standbys.ts';
 
@@ -45,11 +45,6 @@ function reportsOf(situation: Situation<Primary>): Reports {
     lags,
     replicas: { commits: situation.invocation.commits, hosts: workingStandbys(situation) },
   };
-}
-
-/** Returns for how long the primary's log has not grown. A server whose log grows still serves some clients. */
-function idleFor({ memory, now }: Situation): Duration {
-  return now - (memory.written?.since ?? now);
 }
 
 /** Whether a working standby is in sync, and so could take over. */

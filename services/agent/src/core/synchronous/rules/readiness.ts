@@ -11,6 +11,7 @@ import {
   loginResult,
   probeResultOf,
 } from '../../rules/check-table.ts';
+import { roomChecks } from '../../rules/disk-room.ts';
 import { isReadReplica } from '../../rules/read-replica.ts';
 import {
   awaitedSource,
@@ -52,6 +53,11 @@ const COMMIT_DELAY_MAX: Duration = 4_000;
 export function diskHangsSince({ probes }: Situation): Instant | undefined {
   const failure = probes.disk?.failure;
   return failure?.kind === 'silent' ? failure.since : undefined;
+}
+
+/** Returns for how long the primary's log has not grown. A server whose log grows still serves some clients. */
+export function idleFor({ memory, now }: Situation): Duration {
+  return now - (memory.written?.since ?? now);
 }
 
 function answers({ server }: Situation): boolean {
@@ -120,6 +126,13 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
         return {
           failure:
             'commits are waiting for a standby, because synchronous is set to strict. Bring a standby back',
+        };
+      if (server.isLogStuck && idleFor(situation) >= COMMIT_DELAY_MAX)
+        return {
+          failure:
+            "commits are waiting for this host's own disk. If that was full, the server tries again within a minute",
+          // A large transaction looks the same. Other checks fail if the disk is full or hangs.
+          isWarning: true,
         };
       const slow = awaited.filter(({ host }) => delayOf(situation, host) >= COMMIT_DELAY_MAX);
       const [first] = slow;
@@ -228,5 +241,13 @@ export function checksOf(situation: Situation): readonly Check[] {
   if (repair !== undefined || data.mark.state === 'none' || situation.clusterIdentity === undefined)
     return [];
   const common = evaluateChecks(CHECKS, situation, now);
-  return [...situation.checks, ...common, ...backlogChecks(situation), ...failedChores(situation)];
+  // A full disk comes first, since it makes other checks fail.
+  const room = situation.server.kind === 'stopped' ? [] : roomChecks(situation.probes.room, now);
+  return [
+    ...room,
+    ...situation.checks,
+    ...common,
+    ...backlogChecks(situation),
+    ...failedChores(situation),
+  ];
 }

@@ -117,7 +117,9 @@ function rememberFollower(situation: Situation<Primary>, follower: Follower): Fo
   const mayJoin = isStreaming && keepsUp(situation, follower);
   // A large transaction takes a while to arrive.
   const reached = bytes?.received ?? flushed;
-  if (flushed >= offset) return { reached, owesSince: undefined, awaited: undefined, mayJoin };
+  // A primary that cannot write has nothing to send, which is no fault of its standbys.
+  if (flushed >= offset || server.isLogStuck)
+    return { reached, owesSince: undefined, awaited: undefined, mayJoin };
   const owesSince = (before?.reached === reached ? before.owesSince : undefined) ?? now;
   const isStillAwaited = before?.awaited !== undefined && flushed < before.awaited.offset;
   const awaited = isStillAwaited ? before.awaited : { offset, since: now };

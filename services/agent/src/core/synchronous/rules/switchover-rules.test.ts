@@ -12,8 +12,20 @@ const silent = (probe: 'disk' | 'client'): PostgresSnapshot => ({
   probes: { ...primary().probes, [probe]: { triedAt: 0, failure: SILENCE } },
 });
 
+const FULL: PostgresSnapshot = {
+  ...primary(),
+  probes: { ...primary().probes, room: { level: 'full', directory: '/data', lacks: 'quota' } },
+};
+
 const ROWS: readonly Row[] = [
   ['flushes', primary(), PLANNED, step({ kind: 'flush', timeout: 1_000 })],
+  ['does not flush to a full disk', FULL, PLANNED, ends('ok')],
+  [
+    'flushes to it if commits wait for nobody',
+    FULL,
+    { ...PLANNED, commits: 'off' },
+    step({ kind: 'flush' }),
+  ],
   ['ends after a quick flush', primary(), PLANNED, ends('ok'), { outcomes: [{ duration: 20 }] }],
   [
     'asks for time after a slow one, and flushes again',

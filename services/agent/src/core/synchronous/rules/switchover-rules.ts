@@ -52,6 +52,13 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
         : undefined,
   },
   {
+    // A flush would wait for room, or crash the server. With `off`, only the flush step knows what that may cost.
+    name: 'leave-a-full-disk-at-once',
+    about: 'If its disk is full and commits wait for a standby, the switchover continues at once.',
+    move: ({ probes, invocation }) =>
+      probes.room?.level === 'full' && invocation.commits !== 'off' ? end('ok') : undefined,
+  },
+  {
     // No status runs during this call, and only a status lets commits continue without a standby.
     name: 'let-commits-continue',
     about: 'If commits wait for a standby that has failed meanwhile, the switchover is given up.',
