@@ -95,7 +95,8 @@ async function timesyncdProblem(root: string): Promise<string | undefined> {
     return undefined;
   return (
     `systemd-timesyncd may change the clock's rate by more than 1 %, ${DANGER}: write the lines "[Time]" and ` +
-    `"PollIntervalMinSec=${POLL_SECONDS_MIN}" to /etc/systemd/timesyncd.conf.d/zz-koi.conf, and restart systemd-timesyncd`
+    `"PollIntervalMinSec=${POLL_SECONDS_MIN}" to /etc/systemd/timesyncd.conf.d/zz-koi.conf, ` +
+    'and restart systemd-timesyncd'
   );
 }
 

@@ -12,7 +12,7 @@ import {
   type YAMLError,
 } from 'yaml';
 import { ConfigError, type ConfigProblem } from './config-error.ts';
-import { contentOf, parseYaml } from './yaml-parser.ts';
+import { contentOf, parseYaml, withPlainLineEnds } from './yaml-parser.ts';
 
 /** Keys and list positions from the root to a value. */
 export type KeyPath = readonly (string | number)[];
@@ -44,7 +44,7 @@ export class ConfigSource {
 
   /** Throws a `ConfigError` if the text is not YAML. */
   constructor(written: string, file: string) {
-    const text = written.replaceAll(/\r\n?/g, '\n');
+    const text = withPlainLineEnds(written);
     this.file = file;
     this.#document = parseYaml(text, file, {
       schema: 'failsafe',

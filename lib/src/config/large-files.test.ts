@@ -29,7 +29,7 @@ test('a text that did not come from a file has the same limits', (t) => {
     t.throws(() => parseYaml(text, 'koi.yaml'), { message: /^koi.yaml: is too large/ });
   for (const text of [keys, long, ['x0: &x0 [l]', ...doublings].join('\n'), 'x: *none', 'x: ['])
     t.is(contentIfValid(text), undefined);
-  t.deepEqual(contentIfValid('port: 05432'), { port: '05432' });
+  t.deepEqual(contentIfValid('port: 05432\rdelay: 2h\r'), { port: '05432', delay: '2h' });
 });
 
 test('a file of certificates above 64 KiB is refused', (t) => {

@@ -51,6 +51,11 @@ export function parseYaml(
   return parseDocument(text, options);
 }
 
+/** The parser does not take a carriage return alone for the end of a line. */
+export function withPlainLineEnds(text: string): string {
+  return text.replaceAll(/\r\n?/g, '\n');
+}
+
 /** Returns a document as plain values. Throws a `ConfigError` if an alias has no anchor, or expands too far. */
 export function contentOf(document: Document, file: string): unknown {
   try {
@@ -63,7 +68,7 @@ export function contentOf(document: Document, file: string): unknown {
 /** Returns the content of a text with all values as strings, or undefined if it is invalid or exceeds a limit. */
 export function contentIfValid(text: string): unknown {
   try {
-    const document = parseYaml(text, '');
+    const document = parseYaml(withPlainLineEnds(text), '');
     return document.errors.length === 0 ? contentOf(document, '') : undefined;
   } catch (error) {
     if (error instanceof ConfigError) return undefined;

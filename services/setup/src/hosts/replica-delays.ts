@@ -45,7 +45,9 @@ export function delayCuts(
     return {
       host,
       cause: `${service} on ${host} ${change}, so it replays what it was holding back, and its earlier state is lost`,
-      remedy: `to keep the delay, copy \`delayed-replicas\` and \`delay\` from the koi-service.yaml on ${host} into yours. To give it up, add --shorten-delay ${host}`,
+      remedy:
+        `to keep the delay, copy \`delayed-replicas\` and \`delay\` from the koi-service.yaml on ${host} into yours. ` +
+        `To give it up, add --shorten-delay ${host}`,
     };
   });
 }
