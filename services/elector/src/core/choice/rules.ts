@@ -13,6 +13,7 @@ import type { RuleInput } from './rule-input.ts';
 import { lastMasterOf, missedServices } from './service-differences.ts';
 import { slownessOf } from './successor-time.ts';
 import { fullDiskReason, undoneSwitchoverReason } from './switchover-trial.ts';
+import { hostWithRows } from './unlogged-rows.ts';
 
 /** The chosen runner with the reason, and why the others were rejected. */
 export interface Chosen {
@@ -43,7 +44,9 @@ export function candidateOf(entry: ReportedEntry, input: RuleInput): Candidate {
   const roles = (charter.otherMasters ?? []).filter((master) => master === entry.name).length;
   const lacks = missedServices(report, lastMasterOf(input)?.report);
   const isSlow = slownessOf(entry.name, input) !== undefined;
-  const isOnlyCurrent = hasRebooted(entry, charter) && onlyCurrentHost(input) === entry.name;
+  const isOnlyCurrent =
+    (hasRebooted(entry, charter) && onlyCurrentHost(input) === entry.name) ||
+    hostWithRows(input)?.name === entry.name;
   return { ...entry, report, roles, lacks, isSlow, isOnlyCurrent };
 }
 
