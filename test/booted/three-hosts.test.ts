@@ -123,6 +123,21 @@ here('the lines for new certificates move no role', async (t) => {
   t.is((await cluster.untilSettled()).epoch, epoch);
 });
 
+here('the line that replaces the CA changes every key, and moves no role', async (t) => {
+  const { epoch } = await cluster.untilSettled();
+  const keys = () =>
+    Promise.all(
+      ['a', 'b', 'c'].map((host) => cluster.guest(host).type('sha256sum /etc/koi/tls/host.key')),
+    );
+  const before = await keys();
+  const said = await cluster
+    .guest('a')
+    .type(new MarkedPage('operation/certificates.md').line('replace'));
+  t.regex(said, /Each elector \(a, b, c\) has just refused/);
+  t.false((await keys()).some((key) => before.includes(key)));
+  t.is((await cluster.untilSettled()).epoch, epoch);
+});
+
 here('systemd has nothing against the units', async (t) => {
   const guest = cluster.guest('a');
   // Guests have no `man` to check the manual pages. The command also exits with 0 if it has warnings.

@@ -1,11 +1,15 @@
 // Tests that the CA, the certificates and the koi.yaml of the first release still open. No check here depends on the
 // date, so the certificates may expire.
+import { createPrivateKey } from 'node:crypto';
+import { globSync } from 'node:fs';
 import { loadConfig } from '@koi/lib/config/config-file';
 import { readTlsMaterial } from '@koi/lib/tls/tls-files';
 import {
   addNode,
   authorityOf,
-  hostMaterial,
+  deliverKey,
+  nodeOf,
+  openPki,
   readPki,
 } from '../../services/setup/src/pki/pki-directory.ts';
 import { testFormat } from './fixtures.ts';
@@ -26,22 +30,29 @@ testFormat('pki', {
       pki.nodes.map(({ identities }) => identities),
       [rolesOfHost('a'), [{ role: 'admin', name: 'alice' }], rolesOfHost('b'), rolesOfHost('c')],
     );
-    for (const [name, key] of Object.entries({
-      a: 'host-01bb3511bcf6c5d3.key',
-      alice: 'host-ae0b29b3902ef431.key',
-      b: 'host-70a48a379bb561c3.key',
-      c: 'host-cfff52337ac01a1f.key',
-    })) {
-      t.deepEqual(hostMaterial(pki, name), {
-        ca: `${fixture.text(directory, 'ca.pem').trim()}\n`,
-        certificate: fixture.text(directory, 'nodes', name, 'host.pem'),
-        key: fixture.text(directory, 'nodes', name, key),
-      });
-    }
+    for (const { name, pem } of pki.nodes)
+      t.is(pem, fixture.text(directory, 'nodes', name, 'host.pem'));
+
+    // That release kept the keys of the hosts and users here. They still work for their owners, but are not kept.
+    const keys = () => globSync('nodes/*/host-*.key', { cwd: fixture.path(directory) }).toSorted();
+    t.deepEqual(
+      keys().map((file, index) =>
+        pki.nodes[index]?.x509.checkPrivateKey(createPrivateKey(fixture.text(directory, file))),
+      ),
+      [true, true, true, true],
+    );
+    t.is(openPki(fixture.path(directory)).nodes.length, 4);
+    t.deepEqual(keys(), []);
 
     // The stored key of the CA still signs.
-    const added = await addNode(pki, 'd', ['runner'], authority.x509.validFromDate.getTime());
-    for (const node of [...pki.nodes, added]) t.is(authorityOf(node, pki.authorities), authority);
+    const now = authority.x509.validFromDate.getTime();
+    const added = await addNode(pki, { name: 'd', roles: ['runner'] }, now);
+    const bundled = await deliverKey(pki, 'alice', now, ({ ca }) => {
+      t.is(ca, `${fixture.text(directory, 'ca.pem').trim()}\n`);
+    });
+    t.deepEqual(bundled.identities, nodeOf(pki, 'alice').identities);
+    for (const node of [...pki.nodes, added, bundled])
+      t.is(authorityOf(node, pki.authorities), authority);
 
     const config = await loadConfig(fixture.path('etc/koi/koi.yaml'));
     const tls = {

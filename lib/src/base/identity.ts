@@ -17,6 +17,13 @@ export function onlyReads(identities: readonly Identity[]): boolean {
   return identities.length > 0 && identities.every(({ role }) => role === 'reader');
 }
 
+/** Whether a certificate with these identities belongs to an administrator or a reader, and not to a host. */
+export function isPerson(identities: readonly Pick<Identity, 'role'>[]): boolean {
+  return (
+    identities.length > 0 && identities.every(({ role }) => role === 'admin' || role === 'reader')
+  );
+}
+
 /** The identity as a URI of a certificate: `spiffe://shop/elector/a`. */
 export function identityUri(cluster: string, { role, name }: Identity): string {
   return `spiffe://${cluster}/${role}/${name}`;

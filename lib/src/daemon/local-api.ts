@@ -60,6 +60,8 @@ export function createLocalApi<Own extends object>(
       })),
       identities: tls?.current.identities.map(formatIdentity) ?? [],
       certificateExpiry: optional(tls?.current.validTo, wallToWire),
+      certificateFingerprint: tls?.current.leaf.fingerprint256 ?? '',
+      authorityFingerprints: tls?.current.authorities.map((one) => one.fingerprint256) ?? [],
       ...own(),
     }),
     reload: () =>

@@ -5,7 +5,23 @@ import type { Duration, WallTime } from '../base/time.ts';
 export const DAY: Duration = 86_400_000;
 
 /** How long before its end a certificate is warned about. */
-export const NOTICE: Duration = 90 * DAY;
+const NOTICE: Duration = 90 * DAY;
+
+/** The same for an administrator or a reader, whose certificate lasts only a year by default. */
+const PERSON_NOTICE: Duration = 30 * DAY;
+
+/** Returns how long before its end the certificate of a person or of a host is warned about. */
+export function noticeFor(isPerson: boolean): Duration {
+  return isPerson ? PERSON_NOTICE : NOTICE;
+}
+
+/** Returns the remedy for a certificate of an administrator or a reader that expires. */
+export function renewalForPerson(name: string): string {
+  return (
+    `run \`koi-setup pki bundle ${name} --tls-only --to ${name}.tar\` on a host that has the CA, ` +
+    'and unpack that archive over the old files'
+  );
+}
 
 type Dated = Pick<X509Certificate, 'subject' | 'validToDate' | 'validFromDate' | 'ca'>;
 

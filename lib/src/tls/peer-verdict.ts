@@ -3,9 +3,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { quoted } from '../base/escape-control-characters.ts';
-import { formatIdentity, type Identity, identitiesOf } from '../base/identity.ts';
+import { formatIdentity, type Identity, identitiesOf, isPerson } from '../base/identity.ts';
 import type { WallTime } from '../base/time.ts';
-import { describeMoment } from './certificate-expiry.ts';
+import { describeMoment, renewalForPerson } from './certificate-expiry.ts';
 import { commonName } from './tls-files.ts';
 
 /** A peer with a valid certificate of the cluster. */
@@ -35,10 +35,11 @@ export function judgePeer(
     return `it presented no certificate: give it a certificate for cluster "${cluster}" (koi-setup pki)`;
   }
   const certificate = new X509Certificate(raw);
-  if (!socket.authorized) return describeCode(String(socket.authorizationError), certificate);
+  if (!socket.authorized)
+    return describeCode(String(socket.authorizationError), certificate, cluster);
   // A resumed session is not verified again, and its certificate may have expired since.
   if (certificate.validToDate.getTime() < Date.now()) {
-    return describeCode('CERT_HAS_EXPIRED', certificate);
+    return describeCode('CERT_HAS_EXPIRED', certificate, cluster);
   }
   const { identities, strangers } = identitiesOf(certificate, cluster);
   if (identities.length === 0) {
@@ -58,7 +59,7 @@ export function judgePeer(
 }
 
 /** Explains an OpenSSL verification code for people, with the remedy. */
-function describeCode(code: string, certificate: X509Certificate): string {
+function describeCode(code: string, certificate: X509Certificate, cluster: string): string {
   const issuer = quoted(commonName(certificate.issuer));
   const { validToDate, validFromDate } = certificate;
   // TLS has the same code for an expired CA.
@@ -66,7 +67,11 @@ function describeCode(code: string, certificate: X509Certificate): string {
     return `the CA that signed its certificate, ${issuer}, has expired: renew it (koi-setup renew-certificates)`;
   }
   if (code === 'CERT_HAS_EXPIRED') {
-    const remedy = 'renew it (koi-setup renew-certificates), or correct the clock if it is wrong';
+    const { identities } = identitiesOf(certificate, cluster);
+    const renewal = isPerson(identities)
+      ? renewalForPerson(identities[0]?.name ?? '')
+      : 'renew it (koi-setup renew-certificates)';
+    const remedy = `${renewal}, or correct the clock if it is wrong`;
     return `its certificate expired on ${describeMoment(validToDate)}: ${remedy}`;
   }
   if (code === 'CERT_NOT_YET_VALID') {

@@ -5,7 +5,7 @@ import { GENERAL_OPTIONS, KoiCommand } from '@koi/lib/terminal/koi-command';
 import { runProgram } from '@koi/lib/terminal/run-program';
 import { completionScript } from '@koi/lib/terminal/shell-scripts';
 import type { Run, Terminal } from '@koi/lib/terminal/terminal';
-import { Argument, Option } from 'commander';
+import { Argument, InvalidArgumentError, Option } from 'commander';
 import { registerAddService } from './adding/adding-commands.ts';
 import { registerApply } from './applying/applying-commands.ts';
 import { registerCopyConfig } from './configuration/configuration-commands.ts';
@@ -221,10 +221,20 @@ either. With none, koi stops warning that nobody is notified.`)
     .addOptions(STEPS)
     .details(`
 No daemon or service is restarted, and the certificates of administrators and
-readers stay valid. It also works if the certificates have already expired.
-While you replace the CA, run it after each step, to update all hosts.`)
+readers stay valid. It also works if the certificates have already expired.`)
     .examples('renew-certificates --dry-run', 'renew-certificates')
     .runs(() => import('./commands/renew-certificates.ts'));
+  program
+    .command('replace-ca')
+    .description('replace the CA and every key, to lock out a stolen key or a person who has left')
+    .addOptions(STEPS)
+    .details(`
+No daemon or service is restarted. All hosts must be reachable, so remove a dead
+one first. The command ends by testing that each elector refuses a certificate
+from the old CA. Administrators and readers are locked out until you give them
+new certificates.`)
+    .examples('replace-ca --dry-run', 'replace-ca')
+    .runs(() => import('./commands/replace-ca.ts'));
   program
     .command('reboot')
     .description('reboot the hosts one at a time, with only one switchover')
@@ -333,6 +343,9 @@ function addHiddenCommands(program: KoiCommand): void {
     .option('--delete')
     .runs(() => import('./own-host/take-services.ts'));
   hidden('upgrade-step <request>').runs(() => import('./own-host/upgrade-step.ts'));
+  const certificates = () => import('./own-host/replace-ca-step.ts');
+  hidden('replace-ca-step <request>').runs(certificates);
+  hidden('drop-keys').runs(async () => ({ run: (await certificates()).dropKeys }));
   hidden('describe-postgresql').runs(() => import('./own-host/postgresql-service.ts'));
   hidden('collect')
     .option('--since <time>')
@@ -376,6 +389,11 @@ const DIRECTORY = [
   'the directory of the certificate authority (default: /etc/koi/pki)',
 ] as const;
 
+function readDays(text: string): number {
+  if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('must be a whole number of days, such as 730');
+}
+
 /** The commands for certificates. None of them needs an elector, because the first one runs before a cluster exists. */
 function addPki(program: KoiCommand): void {
   const pki = program
@@ -404,11 +422,12 @@ lists, and adds a tls section if there is none.`)
     .runs(() => import('./commands/pki-init.ts'));
   pki
     .command('issue <name>')
-    .description('create a key and a certificate for another host or for a user')
+    .description('create a certificate for another host or for a user')
     .option('--elector', 'issue the certificate for koi-elector')
     .option('--runner', 'issue the certificate for koi-runner')
     .option('--admin', 'issue the certificate for a koi-admin user')
     .option('--reader', 'issue a read-only certificate, for monitoring')
+    .option('--days <days>', "how long a user's certificates are valid (default: 365)", readDays)
     .option(...DIRECTORY)
     .details(`
 If you give no role, a host in the elector list of koi.yaml gets the elector
@@ -416,7 +435,7 @@ and runner roles. Any other name gets only the runner role.`)
     .examples(
       'pki issue d',
       'pki issue alice --admin',
-      'pki issue monitor --reader',
+      'pki issue monitor --reader --days 3650',
       'pki issue d --elector --runner',
     )
     .runs(() => import('./commands/pki-issue.ts'));
@@ -428,6 +447,9 @@ and runner roles. Any other name gets only the runner role.`)
     .option('--to <file>', 'write to this new file instead of standard output')
     .option('--tls-only', 'leave out koi.yaml, for a host that already has one')
     .option(...DIRECTORY)
+    .details(`
+Each bundle has a new key and a new certificate, and koi keeps no copy of that
+key. Earlier bundles stay valid until they expire, or until you replace the CA.`)
     .examples(
       'pki bundle b | ssh root@b tar -x -C /etc/koi',
       'pki bundle alice --to alice.tar',
@@ -444,15 +466,17 @@ and runner roles. Any other name gets only the runner role.`)
     .command('renew')
     .description('renew certificates, or replace the CA in three steps')
     .argument('[node...]', 'the hosts or users whose certificates to renew (default: all)')
-    .option('--new-key', 'also create new keys (the old ones are kept)')
+    .option('--new-key', 'make renew-certificates give these hosts new keys too')
+    .option('--days <days>', "how long these users' certificates are valid from now on", readDays)
     .option('--ca', 'create a second CA, which signs all new certificates')
     .option('--retire', 'stop trusting the old CA')
     .option(...DIRECTORY)
     .details(`
-Replacing the CA takes three steps. After each step, copy the new bundles to
-all hosts and users. You do not need to restart any daemon.
+To replace the CA, run \`koi-setup replace-ca\`. Without ssh, or if the CA is
+outside the cluster, take these three steps instead. After each, copy new
+bundles to all hosts and users. You do not need to restart any daemon.
   1. renew --ca      creates the new CA; both CAs are now trusted
-  2. renew           creates new certificates, signed by the new CA
+  2. renew           lets the new CA sign the bundles from now on
   3. renew --retire  stops trusting the old CA`)
     .examples('pki renew', 'pki renew b --new-key', 'pki renew --ca', 'pki renew --retire')
     .runs(() => import('./commands/pki-renew.ts'));

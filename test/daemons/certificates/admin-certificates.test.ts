@@ -90,7 +90,7 @@ test("a runner's certificate is not enough, and the message says what to do", as
 });
 
 for (const [flaw, said] of [
-  ['expired', /its certificate expired on/],
+  ['expired', /its certificate expired on .*pki bundle bob --tls-only/],
   ['not-yet-valid', /its certificate is not valid before/],
 ] as const) {
   test(`the electors refuse a certificate: ${flaw}`, async (t) => {
@@ -133,4 +133,24 @@ test('an elector with the wrong name is not asked', async (t) => {
   const { code, err } = await run('--config', file, 'get-cluster');
   t.is(code, 3);
   t.regex(err, /its certificate is for elector\/a, runner\/a, not for elector\/c/);
+});
+
+test('a person is warned during the last 30 days of a certificate, with the remedy', async (t) => {
+  const day = 86_400_000;
+  const seenBy = async (name: string, days: number) => {
+    const file = await issued({
+      name,
+      roles: ['admin'],
+      lifetime: days * day,
+      file: `${name}-${days}`,
+    });
+    const { leader } = await cluster.untilSettled();
+    return (await run('--config', file, '--elector', cluster.address(leader), 'get-cluster')).out;
+  };
+  const warning = /certificate of carol expires in 19 days.*pki bundle carol/s;
+  t.regex(await seenBy('carol', 20), warning);
+  const later = await seenBy('dave', 60);
+  t.regex(later, warning, 'the warning does not end with the connection');
+  t.notRegex(later, /certificate of dave/);
+  t.notRegex(await seenBy('carol', 365), /certificate of carol/);
 });

@@ -1,11 +1,24 @@
 // Tests the renewal of certificates in a running cluster: the CA and all certificates are replaced without a
 // change of the leader or master and without any script. Certificates that expire soon are reported.
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { renderPage } from '@koi/lib/terminal/page';
 import test from 'ava';
 import { clusterPage } from '../../../services/admin-cli/src/render/cluster-page.ts';
+import {
+  loadingOf,
+  whyNotLockedOut,
+} from '../../../services/setup/src/own-host/certificate-trials.ts';
+import { REPLACED } from '../../../services/setup/src/pki/ca-replacement.ts';
 import type { CertifiedKey } from '../../../services/setup/src/pki/certificate-maker.ts';
+import {
+  type Pki,
+  readAuthorities,
+  readPki,
+} from '../../../services/setup/src/pki/pki-directory.ts';
 import { TESTER } from '../cluster/cluster-pki.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import type { TestPki } from '../cluster/test-pki.ts';
@@ -60,6 +73,19 @@ async function issueAll(by: CertifiedKey, lifetime?: Duration): Promise<void> {
   await pki().issue({ name: TESTER, roles: ['admin'] }, by);
 }
 
+/** Returns a PKI directory in which `replace-ca` is replacing one CA by another. */
+function replacement(old: CertifiedKey, next: CertifiedKey): Pki {
+  const directory = mkdtempSync(join(dirname(pki().ca), 'pki-'));
+  for (const [name, { certificate, key }] of [
+    [REPLACED, old],
+    ['ca.pem', next],
+  ] as const) {
+    writeFileSync(join(directory, name), certificate);
+    for (const { keyFile } of readAuthorities(join(directory, name))) writeFileSync(keyFile, key);
+  }
+  return readPki(directory);
+}
+
 /** The decisions so far, and all scripts except status. */
 function history({ term, leader, epoch, master }: Cluster) {
   const scripts = cluster
@@ -75,9 +101,22 @@ test.serial(
     const old = authority;
     const next = await pki().makeAuthority();
 
+    const directory = replacement(old, next);
+    const trial = (address = cluster.address('a')) =>
+      whyNotLockedOut(directory, { name: 'a', address }, Date.now());
+    const final = {
+      authorities: [new X509Certificate(next.certificate).fingerprint256],
+      certificate: undefined,
+    };
+    const loadings = () =>
+      Promise.all(DAEMONS.map((daemon) => loadingOf(cluster.socket('a', daemon), final)));
+    t.regex(String(await trial()), /cannot be tested/);
+
     await change(async () => pki().trust(old, next));
     authority = next;
     await change(() => issueAll(next));
+    t.regex(String(await trial()), /still accepts a certificate from the old CA/);
+    t.deepEqual(await loadings(), ['previous', 'previous']);
     const other = cluster.others(before.leader)[0] ?? '';
     await change(async () => {
       pki().trust(next);
@@ -85,6 +124,13 @@ test.serial(
       cluster.host(other).signal('elector', 'SIGHUP');
     });
 
+    t.is(await trial(), undefined);
+    t.regex(
+      String(await trial(cluster.address('b'))),
+      /cannot be tested/,
+      'a failed connection is no refusal',
+    );
+    t.deepEqual(await loadings(), ['current', 'current']);
     t.deepEqual(history(await cluster.untilSettled()), before);
     const lines = HOSTS.flatMap((host) =>
       DAEMONS.flatMap((daemon) => cluster.host(host).lines(daemon)),

@@ -156,7 +156,15 @@ test('bash: every part of a command line', async (t) => {
     ['koi-admin pk', ['pki']],
     [
       'koi-setup re',
-      ['remove-host', 'renew-certificates', 'reboot', 'report', 'rebuild-standby', 'restore-files'],
+      [
+        'remove-host',
+        'renew-certificates',
+        'replace-ca',
+        'reboot',
+        'report',
+        'rebuild-standby',
+        'restore-files',
+      ],
     ],
     ['koi-setup write', []],
     ['koi-setup pki ', ['init', 'issue', 'bundle', 'show', 'renew']],

@@ -1,5 +1,4 @@
 // Tests `koi-setup pki` with real files: their content and modes, the output, and that no file is overwritten.
-import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +23,6 @@ test.serial('init: the files and their modes do not depend on the umask', async 
     'pki/nodes 700',
     ...['a', 'b', 'c'].flatMap((name) => [
       `pki/nodes/${name} 700`,
-      `pki/nodes/${name}/host-KEYID.key 600`,
       `pki/nodes/${name}/host.pem 644`,
     ]),
     'tls 750',
@@ -148,30 +146,17 @@ test('the roles come from the options, or else from the elector list', async (t)
   }
 });
 
-test('renew: keeps the key unless --new-key is given, and changes no key file', async (t) => {
+test('renew: keeps the key unless --new-key is given', async (t) => {
   const home = await madeHome(t);
-  const keys = () =>
-    readdirSync(join(home.directory, 'nodes/b')).filter((name) => name.endsWith('.key'));
   const first = new X509Certificate(home.read('pki/nodes/b/host.pem'));
-  const [key = ''] = keys();
-  const secret = home.read(`pki/nodes/b/${key}`);
   t.is((await home.pki('renew b')).exit, 0);
   const second = new X509Certificate(home.read('pki/nodes/b/host.pem'));
   t.not(second.serialNumber, first.serialNumber);
   t.true(second.publicKey.equals(first.publicKey));
-  t.deepEqual(keys(), [key]);
   t.is((await home.pki('renew b --new-key')).exit, 0);
   const third = new X509Certificate(home.read('pki/nodes/b/host.pem'));
   t.false(third.publicKey.equals(first.publicKey));
-  t.is(keys().length, 2);
-  t.is(home.read(`pki/nodes/b/${key}`), secret);
   t.deepEqual(identitiesIn(third.toString()), ['elector/b', 'runner/b']);
-  // The bundle has the matching key and certificate.
-  t.is((await home.pki(`bundle b --to ${home.folder}/b.tar`)).exit, 0);
-  const packed = execFileSync('tar', ['-xOf', `${home.folder}/b.tar`, 'tls/host.key'], {
-    encoding: 'utf8',
-  });
-  t.not(packed, secret);
   t.is((await home.pki('renew z')).exit, 1);
   for (const wrong of ['--ca b', '--retire --new-key', '--ca --retire'])
     t.is((await home.pki(`renew ${wrong}`)).exit, 2, wrong);
@@ -183,12 +168,11 @@ test('a CA without its key, and an expired CA', async (t) => {
   const late = { wall: Date.now() + 101 * 365 * 86_400_000 };
   t.regex((await home.pki('issue d', late)).err, /the CA expired on .*\n.*pki renew`/);
   rmSync(join(home.directory, key));
-  for (const command of ['renew', 'issue d']) {
+  for (const command of ['renew', 'issue d', 'bundle b']) {
     const { exit, err } = await home.pki(command);
     t.is(exit, 1);
     t.regex(err, /the key .*ca-[0-9a-f]+\.key is missing/);
   }
-  t.is((await home.pki('bundle b --to /dev/null')).exit, 1, 'that is there');
   const { out } = await home.pki('show');
   t.regex(out, /its key is missing: /);
 });

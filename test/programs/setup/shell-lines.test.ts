@@ -1,7 +1,7 @@
 // Runs the shell lines that copy files between hosts, with directories for hosts. Hosts in memory rely on what is
 // shown here: a copy that is cut short never passes for a whole one.
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { Action } from '../../../services/setup/src/hosts/host-work.ts';
@@ -54,6 +54,48 @@ test('a CA that ends between two files is not put in place', (t) => {
   t.regex(Object.keys(onB()).toSorted().join(), /^koi\.yaml,pki\.koi-copy\/ca\.\w+$/);
   t.true(succeeds(move));
   t.deepEqual(onB(), { 'koi.yaml': '', ...authority });
+});
+
+test("a copy of the CA leaves the host's newer entries alone, and an entry or the whole CA can be deleted", (t) => {
+  const entries = (text: string) => ({
+    'pki/nodes/alice/days': text,
+    'pki/nodes/d/host.pem': text,
+  });
+  const { place, succeeds, onB } = hosts(
+    t,
+    { 'pki/ca.pem': 'new', ...entries('of a') },
+    { 'pki/ca.pem': 'old', ...entries('of b') },
+  );
+  const later = Date.now() / 1_000 + 60;
+  for (const file of ['ca.pem', 'nodes/alice/days'])
+    utimesSync(join(place.folder, 'b/pki', file), later, later);
+  utimesSync(join(place.folder, 'b/pki/nodes/d/host.pem'), 0, 0);
+  t.true(succeeds({ kind: 'copy-authority', host, from }));
+  const kept = { 'pki/ca.pem': 'new', 'pki/nodes/alice/days': 'of b' };
+  t.deepEqual(onB(), { ...kept, 'pki/nodes/d/host.pem': 'of a' });
+  t.true(succeeds({ kind: 'forget-certificate', host, name: 'd' }));
+  t.deepEqual(onB(), kept);
+  for (const _ of [1, 2]) t.true(succeeds({ kind: 'drop-authority', host }));
+  t.deepEqual(onB(), {});
+});
+
+test("each part of a running host's TLS files is replaced on its own", (t) => {
+  const tls = { 'tls/ca.pem': 'old', 'tls/host.pem': 'old', 'tls/host.key': 'old' };
+  const { succeeds, onB } = hosts(
+    t,
+    { 'pki/ca.pem': 'both', 'pki/nodes/b/host.pem': 'renewed' },
+    tls,
+  );
+  for (const [part, change] of [
+    ['authorities', { 'tls/ca.pem': 'both' }],
+    ['certificate', { 'tls/host.pem': 'renewed' }],
+    ['key', { 'tls/host.pem': 'new', 'tls/host.key': 'key' }],
+  ] as const) {
+    t.false(succeeds({ kind: 'replace-tls', host, from, part }, '514'));
+    t.like(onB(), tls);
+    t.true(succeeds({ kind: 'replace-tls', host, from, part }));
+    t.deepEqual(onB(), Object.assign(tls, change));
+  }
 });
 
 test('a host has no certificate until it has the whole bundle', (t) => {

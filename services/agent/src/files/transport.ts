@@ -1,5 +1,5 @@
 // R7: connects the agents by gRPC, with the certificates of their runners.
-import { existsSync } from 'node:fs';
+import { existsSync, watchFile } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { type CopyRequest, FilesService } from '@koi/gen/koi/files/v1/files_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
@@ -9,7 +9,7 @@ import { Connection } from '@koi/lib/rpc/client-connection';
 import { koiError } from '@koi/lib/rpc/errors';
 import { type Caller, mayActAs } from '@koi/lib/server/caller';
 import { createServer, type Listener, listen } from '@koi/lib/server/server';
-import { readTlsMaterial, type TlsMaterial } from '@koi/lib/tls/tls-files';
+import { readTlsMaterial, TlsFileError, type TlsMaterial } from '@koi/lib/tls/tls-files';
 import type { Member } from '../core/facts/invocation.ts';
 import { writtenAt } from '../io/owned-files.ts';
 import type { HostFiles } from './host-files.ts';
@@ -17,6 +17,9 @@ import { type MasterFiles, refusal } from './master-files.ts';
 import type { Chunks } from './rsync.ts';
 
 const CONNECTS_WITHIN: Duration = 3_000;
+
+/** More often than the daemons look, since `replace-ca` waits only for those. */
+const TLS_POLL_EVERY: Duration = 1_000;
 
 const NO_CERTIFICATES =
   "koi cannot copy files without the cluster's certificates: set tls in koi.yaml, as koi-setup init does";
@@ -37,6 +40,11 @@ export class Transport {
   constructor(host: HostFiles, master: () => MasterFiles | undefined) {
     this.#host = host;
     this.#master = master;
+    // A listener must stop trusting a retired CA even while nothing checks the service.
+    const { KOI_TLS_CA: ca, KOI_TLS_CERTIFICATE: certificate } = process.env;
+    for (const file of [ca, certificate])
+      if (file)
+        watchFile(file, { interval: TLS_POLL_EVERY, persistent: false }, () => this.#renew());
   }
 
   /** Returns the certificates, which it reads again after a renewal. Throws if there are none. */
@@ -50,6 +58,15 @@ export class Transport {
     }
     return this.#tls.material;
   };
+
+  #renew(): void {
+    try {
+      this.certificates();
+    } catch (error) {
+      // The files may be half replaced. If they stay wrong, the next check reports it.
+      if (!(error instanceof TlsFileError)) throw error;
+    }
+  }
 
   /** Listens, unless it does already. A standby does so too, so that a taken port shows before its promotion. */
   async listen(port: number): Promise<void> {

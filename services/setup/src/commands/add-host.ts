@@ -55,6 +55,7 @@ import {
 import { type Host, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { requireSupportedRelease } from '../hosts/supported-release.ts';
+import { enrol } from '../hosts/tls-steps.ts';
 import { agentsIn, unitsIn } from '../hosts/tree-changes.ts';
 import { type JoiningOptions, type JoiningSteps, planJoining } from '../joining/joining-plan.ts';
 import { volumeServicesIn } from '../joining/member-volumes.ts';
@@ -182,12 +183,7 @@ function planAddition(
     ...(options.package === undefined ? [] : [installation(host, options.package)]),
     portTrial({ newcomers: [host], members: seen.members, list: wanted }),
     ...(authority === undefined ? [] : certify(host, authority, via.config.cluster)),
-    ...(authority === undefined
-      ? []
-      : spreadAuthority(authority.holder, [
-          ...seen.members.map((one) => keeperOf(one, via)),
-          host,
-        ])),
+    ...keepAuthority(host, seen),
     ...(host.hasOtherTimes ? [writeTimes(host, spellTimes(via.config.timing))] : []),
     ...copyReceivers(host, seen),
     ...copyFence(host, seen, authority?.holder),
@@ -341,21 +337,25 @@ async function findAuthority(
   return { holder, issued: await executor.issued(holder, name) };
 }
 
-/** The steps that give the host its certificate and, if it is blank, its koi.yaml. */
+/** Returns the steps that bring the CA to the hosts that should have it from now on, if any host has it. */
+function keepAuthority(host: Newcomer, seen: Survey): readonly Step[] {
+  const { via, members } = seen;
+  const holder = latestHolder([via, ...members, host], via.facts.trusted);
+  if (holder === undefined) return [];
+  return spreadAuthority(holder, [...members.map((one) => keeperOf(one, seen)), host]);
+}
+
+/** The steps that give the host a newly generated key, its certificate and, if it is blank, its koi.yaml. */
 function certify(host: Newcomer, { holder, issued }: Authority, cluster: string): readonly Step[] {
-  const { name, isBlank, votes } = host;
-  const fits = issued !== '' && (!votes || mayVote(issued, cluster));
-  const title = `creates a key and a certificate for ${name} on ${holder.name}`;
+  const { name, isBlank } = host;
   return [
-    fits
-      ? { kind: 'renew-certificate', host: holder, name, title }
-      : { kind: 'issue-certificate', host: holder, name, votes, title },
+    enrol(host, holder, issued, cluster),
     {
       kind: 'copy-bundle',
       host,
       from: holder,
       withConfig: isBlank,
-      title: `copies them${isBlank ? ' and koi.yaml' : ''} to ${name}`,
+      title: `gives ${name} a new key${isBlank ? ', its certificate and koi.yaml' : ' and its certificate'}`,
     },
   ];
 }

@@ -6,7 +6,13 @@ import { Failure } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import type { Member, ReachOptions } from '../hosts/cluster-entrance.ts';
 import { isHeard, survey } from '../hosts/cluster-survey.ts';
-import { shareAuthority, UNWATCHED, unfinishedConfigs } from '../hosts/host-facts.ts';
+import {
+  hasPath,
+  isReplacingAuthority,
+  shareAuthority,
+  UNWATCHED,
+  unfinishedConfigs,
+} from '../hosts/host-facts.ts';
 import { answerTo, type Requester } from '../hosts/host-request.ts';
 import { ANSWER_MAX } from '../hosts/shell-host.ts';
 import type { HostNotes } from './unfinished-commands.ts';
@@ -39,7 +45,7 @@ function reasonOf(error: unknown): string {
 
 async function notesOn(executor: Requester, host: Member): Promise<HostNotes> {
   const { name, facts, config } = host;
-  const has = (path: string) => facts.noteFiles.split('\n').includes(path);
+  const has = (path: string) => hasPath(facts, path);
   const request = (command: string, body?: HandBackRequest) => ({
     host,
     command: [command],
@@ -59,6 +65,7 @@ async function notesOn(executor: Requester, host: Member): Promise<HostNotes> {
     unfinished: facts.unfinished,
     rebootDue: facts.rebootDue,
     hasAuthority: shareAuthority(facts.authority, facts.trusted),
+    isReplacingAuthority: isReplacingAuthority(facts),
     differs: config.runner.differs,
     isUnwatched: has(UNWATCHED),
     configs: unfinishedConfigs(facts),

@@ -5,7 +5,14 @@ import { createFile } from '@koi/lib/base/replace-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { packBundle } from '../pki/host-files.ts';
 import { readClusterFile, textForNode } from '../pki/pki-config.ts';
-import { hostMaterial, nodeOf, type Pki, readPki, SECRET_MODE } from '../pki/pki-directory.ts';
+import {
+  deliverKey,
+  expiryDateOf,
+  nodeOf,
+  openPki,
+  type Pki,
+  SECRET_MODE,
+} from '../pki/pki-directory.ts';
 import { copyCommand, type PkiPlace, pkiCommand, pkiRun } from '../pki/pki-session.ts';
 
 interface BundleOptions {
@@ -14,7 +21,7 @@ interface BundleOptions {
   readonly to?: string;
 }
 
-/** Runs `koi-setup pki bundle`: writes a tar archive with the key, certificates and koi.yaml of one host or user. */
+/** Runs `koi-setup pki bundle`: writes a tar archive with a new key, the certificates and koi.yaml of one host or user. */
 export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { terminal }) => {
   const { to, tlsOnly = false } = options;
   if (to === undefined && terminal.outIsTerminal) {
@@ -24,17 +31,20 @@ export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { t
       pkiCommand(place, 'bundle', name, '--to', `${name}.tar`),
     );
   }
-  const pki = readPki(place.directory);
-  const material = hostMaterial(pki, name);
+  const pki = openPki(place.directory);
   const config = tlsOnly ? undefined : await configFor(place, name, pki);
-  const archive = packBundle(material, config, terminal.wall());
-  if (to === undefined) {
-    terminal.out(archive);
-    return undefined;
-  }
-  await createFile(to, archive, { mode: SECRET_MODE });
-  const made = `wrote ${to}: it contains the private key of ${name}, so delete it after copying`;
-  return { made: [made], next: [] };
+  const now = terminal.wall();
+  const node = await deliverKey(pki, name, now, async (material) => {
+    const archive = packBundle(material, config, now);
+    if (to === undefined) terminal.out(archive);
+    else await createFile(to, archive, { mode: SECRET_MODE });
+  });
+  if (to === undefined) return undefined;
+  const made = [
+    `created a new key and a certificate for ${name}, valid until ${expiryDateOf(node)}`,
+    `wrote ${to}: it contains the private key of ${name}, so delete it after copying`,
+  ];
+  return { made, next: [] };
 });
 
 /** The text of koi.yaml for a host or user. Throws if this host's koi.yaml is for another cluster. */

@@ -17,8 +17,8 @@ import {
 import { completeClusterText, newClusterText, readClusterText } from '../pki/pki-config.ts';
 import {
   createPki,
+  deliverKey,
   expiryDateOf,
-  hostMaterial,
   nodeOf,
   type Pki,
   PUBLIC_MODE,
@@ -77,7 +77,8 @@ export const run = pkiRun<InitOptions>(async (place, words, options, { terminal 
     const write = exists ? replaceFile : createFile;
     await write(config, text, { mode: PUBLIC_MODE });
   });
-  if (own !== undefined) installHostFiles(folder, hostMaterial(pki, own), now);
+  if (own !== undefined)
+    await deliverKey(pki, own, now, (material) => installHostFiles(folder, material, now));
   return outcomeOf(place, plan, pki, text === present);
 });
 

@@ -1,11 +1,11 @@
-// `koi-setup pki issue`: makes a key and a certificate for another host, or for a user.
+// `koi-setup pki issue`: gives another host or a user a certificate.
 import type { Identity } from '@koi/lib/base/identity';
 import { parseConfig } from '@koi/lib/config/config-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { requireName } from '../pki/node-address.ts';
 import { readClusterText } from '../pki/pki-config.ts';
-import { addNode, expiryDateOf, readPki } from '../pki/pki-directory.ts';
-import { copyCommand, pkiCommand, pkiRun, step } from '../pki/pki-session.ts';
+import { addNode, expiryDateOf, openPki } from '../pki/pki-directory.ts';
+import { copyCommand, pkiCommand, pkiRun, requirePerson, step } from '../pki/pki-session.ts';
 
 type Role = Identity['role'];
 
@@ -14,8 +14,10 @@ const CERTIFIED_ROLES = ['elector', 'runner', 'admin', 'reader'] as const;
 /** The roles on the command line. Without any, the elector list in koi.yaml decides. */
 type WantedRoles = Partial<Record<Role, boolean>>;
 
-/** Runs `koi-setup pki issue`: makes a key and a certificate for a host or user that has none. */
-export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { terminal }) => {
+type IssueOptions = WantedRoles & { readonly days?: number };
+
+/** Runs `koi-setup pki issue`: registers a host or user that has no certificate. */
+export const run = pkiRun<IssueOptions>(async (place, [name = ''], wanted, { terminal }) => {
   requireName(name);
   const electors = await electorNames(place.config);
   const named = CERTIFIED_ROLES.filter((role) => wanted[role] === true);
@@ -34,15 +36,21 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
   const isListed = electors?.includes(name) === true;
   const usual: readonly Role[] = isListed ? ['elector', 'runner'] : ['runner'];
   const roles = named.length > 0 ? named : usual;
-  const pki = readPki(place.directory);
+  const { days } = wanted;
+  if (days !== undefined)
+    requirePerson(
+      name,
+      roles.map((role) => ({ role })),
+    );
+  const pki = openPki(place.directory);
   if (pki.nodes.some((node) => node.name === name)) {
     throw refused(
       `${name} already has a certificate`,
-      `to renew it, run \`koi-setup pki renew ${name}\`; add --new-key to replace the key too`,
+      `to renew it, run \`koi-setup pki renew ${name}\``,
       `to change its roles, first move ${place.directory}/nodes/${name} out of the way`,
     );
   }
-  const node = await addNode(pki, name, roles, terminal.wall());
+  const node = await addNode(pki, { name, roles, days }, terminal.wall());
   const next = [];
   if (roles.includes('elector') && electors !== undefined && !isListed) {
     const text = `${name} is not in the elector list of ${place.config}: add it there and on every other host`;

@@ -1,5 +1,6 @@
 // `koi-setup pki renew`: makes new certificates, and replaces the CA in three steps.
 
+import { isPerson } from '@koi/lib/base/identity';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { readClusterFile } from '../pki/pki-config.ts';
 import {
@@ -9,6 +10,7 @@ import {
   expiryDateOf,
   extendAuthority,
   nodeOf,
+  openPki,
   type Pki,
   readPki,
   renewNode,
@@ -17,22 +19,25 @@ import {
 import {
   copyCommand,
   ownNameAmong,
+  PKI_DIRECTORY,
   type PkiOutcome,
   type PkiPlace,
   pkiCommand,
   pkiRun,
+  requirePerson,
   step,
 } from '../pki/pki-session.ts';
 
 interface RenewOptions {
   readonly ca?: boolean;
+  readonly days?: number;
   readonly newKey?: boolean;
   readonly retire?: boolean;
 }
 
 /** Renews certificates, or takes one of the steps that replace the CA. */
 export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal }) => {
-  const { ca = false, retire = false, newKey = false } = options;
+  const { ca = false, retire = false, newKey = false, days } = options;
   const whole = ca || retire;
   if ((ca && retire) || (whole && (newKey || names.length > 0))) {
     throw misused(
@@ -40,11 +45,14 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
       'run `koi-setup pki renew --help` to see the order of the steps',
     );
   }
+  if (days !== undefined && names.length === 0)
+    throw misused('--days needs the names of the administrators or readers that it is for');
   const now = terminal.wall();
-  const pki = readPki(place.directory);
+  const pki = openPki(place.directory);
   if (ca) return await addSecondCa(place, pki, now);
   if (retire) return await retireOldCa(place, pki);
-  const nodes = names.length > 0 ? names.map((name) => nodeOf(pki, name)) : pki.nodes;
+  const nodes = names.length > 0 ? names.map((name) => nodeOf(pki, name)) : admitted(pki);
+  if (days !== undefined) for (const { name, identities } of nodes) requirePerson(name, identities);
   if (nodes.length === 0) {
     throw refused(
       'there are no certificates to renew',
@@ -53,12 +61,18 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
   }
   // Everybody needs a new bundle after that, so it is done only if everybody gets one.
   const signing = names.length === 0 ? await extendAuthority(pki, now) : pki;
-  for (const node of nodes) await renewNode(signing, node, newKey, now);
+  // A person's bundle brings its own certificate. Until then, `pki show` has to list the one that the person has.
+  const awaitsBundle = (node: CertifiedNode) =>
+    names.length === 0 &&
+    isPerson(node.identities) &&
+    authorityOf(node, pki.authorities) === pki.authorities[0];
+  const due = nodes.filter((node) => !awaitsBundle(node));
+  for (const node of due) await renewNode(signing, node, { newKey, days }, now);
   const renewed = readPki(place.directory);
-  const made = nodes.map(({ name }) => {
-    const until = expiryDateOf(nodeOf(renewed, name));
-    return `created a new certificate${newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
-  });
+  const made = due.map(
+    ({ name }) =>
+      `created a new certificate for ${name}, valid until ${expiryDateOf(nodeOf(renewed, name))}`,
+  );
   if (signing !== pki)
     made.unshift(
       `renewed the CA with its present key, valid until ${expiryDateOf(signing.authorities[0])}`,
@@ -79,7 +93,7 @@ function stepToRetirement(place: PkiPlace, left: readonly string[]) {
 }
 
 async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiOutcome> {
-  const { directory, cluster, authorities, nodes } = pki;
+  const { directory, cluster, authorities } = pki;
   if (authorities.length > 1) {
     throw refused(
       'there are already two CAs: finish replacing the old one first',
@@ -96,7 +110,7 @@ async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiO
       'hosts with the new ca.pem trust both CAs',
     ],
     next: [
-      await copies(place, nodes),
+      await copies(place, admitted(pki)),
       step(renew, pkiCommand(place, 'renew')),
       step('finally, retire the old CA', pkiCommand(place, 'renew', '--retire')),
     ],
@@ -104,7 +118,7 @@ async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiO
 }
 
 async function retireOldCa(place: PkiPlace, pki: Pki): Promise<PkiOutcome> {
-  const { directory, authorities, nodes } = pki;
+  const { directory, authorities } = pki;
   const [newest, ...older] = authorities;
   if (older.length === 0) {
     throw refused(
@@ -124,7 +138,7 @@ async function retireOldCa(place: PkiPlace, pki: Pki): Promise<PkiOutcome> {
   const shreds = older.map(({ keyFile }) => `shred -u ${keyFile}`);
   return {
     made: ['hosts with the new ca.pem no longer trust the old CA'],
-    next: [await copies(place, nodes), step('delete the key of the old CA', ...shreds)],
+    next: [await copies(place, admitted(pki)), step('delete the key of the old CA', ...shreds)],
   };
 }
 
@@ -134,17 +148,24 @@ async function copies(place: PkiPlace, nodes: readonly CertifiedNode[]) {
   const file = await readClusterFile(place.config).catch(() => undefined);
   const own = ownNameAmong(names, file?.config.name);
   const commands = nodes.map(({ name, identities }) => {
-    if (identities.every(({ role }) => role === 'admin' || role === 'reader')) {
+    if (isPerson(identities)) {
       return pkiCommand(place, 'bundle', name, '--tls-only', '--to', `${name}.tar`);
     }
     if (name !== own) return copyCommand(place, name, name, '--tls-only');
     return `${pkiCommand(place, 'bundle', name, '--tls-only')} | tar -x -C /etc/koi`;
   });
-  const text = 'copy the new bundles to their hosts and users; daemons load them without a restart';
-  return step(text, ...commands);
+  const text =
+    'send the hosts and users their bundles, each with a new key; daemons load them without a restart';
+  const instead = ' (for the hosts, `koi-setup renew-certificates` does the same)';
+  return step(place.directory === PKI_DIRECTORY ? text + instead : text, ...commands);
 }
 
-/** The hosts and users whose certificates the newest CA has not signed. */
-function olderNames({ authorities: [newest], nodes }: Pki): readonly string[] {
-  return nodes.filter((node) => authorityOf(node, [newest]) === undefined).map(({ name }) => name);
+/** The hosts and users that no replacement of the CA has locked out. */
+function admitted({ authorities, nodes }: Pki): readonly CertifiedNode[] {
+  return nodes.filter((node) => authorityOf(node, authorities) !== undefined);
+}
+
+/** The hosts and users whose certificates are signed by an older CA that is still trusted. */
+function olderNames({ authorities: [, ...older], nodes }: Pki): readonly string[] {
+  return nodes.filter((node) => authorityOf(node, older) !== undefined).map(({ name }) => name);
 }

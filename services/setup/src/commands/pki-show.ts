@@ -1,11 +1,12 @@
 // `koi-setup pki show`: lists the CA and all certificates, with their expiry dates.
 import { existsSync } from 'node:fs';
-import { formatIdentity } from '@koi/lib/base/identity';
+import { formatIdentity, isPerson } from '@koi/lib/base/identity';
 import type { WallTime } from '@koi/lib/base/time';
 import { isWide, printAnswer } from '@koi/lib/terminal/answer';
 import { line, type Page, type Row, type Span, span, tree } from '@koi/lib/terminal/page';
-import { DAY, describeDays, NOTICE } from '@koi/lib/tls/certificate-expiry';
+import { DAY, describeDays, noticeFor } from '@koi/lib/tls/certificate-expiry';
 import {
+  type Authority,
   authorityOf,
   type CertifiedNode,
   expiryDateOf,
@@ -27,36 +28,46 @@ function describePki({ cluster, directory, authorities, nodes }: Pki, now: WallT
   return {
     cluster,
     directory,
-    authorities: authorities.map((one) => ({ subject: one.x509.subject, ...described(one, now) })),
+    authorities: authorities.map((one) => ({
+      subject: one.x509.subject,
+      ...described(one, now),
+      keyPresent: existsSync(one.keyFile),
+    })),
     certificates: nodes.map((node) => ({
       name: node.name,
       identities: node.identities.map(formatIdentity),
       ...described(node, now),
+      keyPresent: false,
       authority: authorityOf(node, authorities)?.x509.fingerprint256 ?? null,
     })),
   };
 }
 
-function described({ x509, keyFile }: StoredCertificate, now: WallTime): object {
+function described({ x509 }: StoredCertificate, now: WallTime): object {
   return {
     serial: x509.serialNumber,
     fingerprint: x509.fingerprint256,
     notBefore: x509.validFromDate.toISOString(),
     notAfter: x509.validToDate.toISOString(),
     daysLeft: Math.floor((x509.validToDate.getTime() - now) / DAY),
-    keyPresent: existsSync(keyFile),
   };
 }
 
 function pkiPage({ cluster, authorities, nodes }: Pki, now: WallTime, wide: boolean): Page {
-  const row = (certificate: StoredCertificate, names: string[], notes: Page = []): Row => {
-    const { x509, keyFile } = certificate;
+  const row = (certificate: Authority | CertifiedNode, names: string[], below: Page): Row => {
+    const { x509 } = certificate;
     const fingerprint = wide ? x509.fingerprint256 : `${x509.fingerprint256.slice(0, 23)}…`;
     return {
       cells: [...names, expiry(certificate, now), span(fingerprint, 'quiet')],
-      below: [...notes, !existsSync(keyFile) && span(`its key is missing: ${keyFile}`, 'warning')],
+      below,
     };
   };
+  const authorityRow = (one: Authority) =>
+    row(
+      one,
+      [one.x509.subject.replace(/^CN=/, '')],
+      [!existsSync(one.keyFile) && span(`its key is missing: ${one.keyFile}`, 'warning')],
+    );
   const nodeRow = (node: CertifiedNode) => {
     const by = authorityOf(node, authorities);
     const note =
@@ -68,17 +79,17 @@ function pkiPage({ cluster, authorities, nodes }: Pki, now: WallTime, wide: bool
   return [
     line('cluster ', span(cluster, 'heading')),
     authorities.length > 1 ? 'CAs (the newest one signs new certificates)' : 'CA',
-    tree(authorities.map((one) => row(one, [one.x509.subject.replace(/^CN=/, '')]))),
+    tree(authorities.map(authorityRow)),
     nodes.length > 0 && 'certificates',
     tree(nodes.map(nodeRow)),
   ];
 }
 
 /** The expiry date, in colour if the certificate should be renewed. */
-function expiry(certificate: StoredCertificate, now: WallTime): Span {
+function expiry(certificate: Authority | CertifiedNode, now: WallTime): Span {
   const left = certificate.x509.validToDate.getTime() - now;
   if (left <= 0) return span(`expired on ${expiryDateOf(certificate)}: renew it`, 'bad');
-  const soon = left <= NOTICE;
+  const soon = left <= noticeFor('identities' in certificate && isPerson(certificate.identities));
   const text = `valid until ${expiryDateOf(certificate)} (${describeDays(left)}${soon ? ': renew it' : ''})`;
   return span(text, soon ? 'warning' : 'plain');
 }

@@ -4,7 +4,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { hasAgent } from '@koi/lib/settings/setting-digests';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { latestHolder, spreadAuthority } from '../hosts/authority-copies.ts';
+import { holdersAfterSpread, latestHolder, spreadAuthority } from '../hosts/authority-copies.ts';
 import { type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
 import {
   forgetHosts,
@@ -153,6 +153,7 @@ function planRemoval(
     ...(changesList ? changeList(seen, { wanted, note, subject }) : []),
     ...(leaving === undefined ? [] : [dismiss(leaving, voteOnly)]),
     ...(changesList ? [endMaintenance(seen, note)] : []),
+    ...(voteOnly ? [] : forgetCertificate(name, leaving, seen)),
     ...dropNotes(seen),
     ...(changesList ? electorCountAdvice(wanted) : []),
     ...(voteOnly ? [] : [remark(removalSummary(name, leaving))]),
@@ -177,19 +178,33 @@ async function forgottenHost(
     : undefined;
 }
 
-/** Returns the steps that keep the CA on enough of the remaining hosts, or a remark if no host that answers has it. */
-function keepAuthority(
+/** Returns the host with the latest state of the CA and the hosts that stay, or undefined if none has the CA. */
+function authorityAmong(leaving: Member | undefined, seen: Survey) {
+  const { via, members } = seen;
+  const holder = latestHolder([...members, ...(leaving ? [leaving] : [])], via.facts.trusted);
+  return holder && ([holder, members.map((one) => keeperOf(one, seen))] as const);
+}
+
+/** Returns the steps that delete the host's entry from every remaining copy of the CA's directory. */
+function forgetCertificate(
   name: string,
   leaving: Member | undefined,
-  { via, members }: Survey,
+  seen: Survey,
 ): readonly Step[] {
-  if (typeof via.config.tls === 'string') return [];
-  const holder = latestHolder([...members, ...(leaving ? [leaving] : [])], via.facts.trusted);
-  if (holder !== undefined)
-    return spreadAuthority(
-      holder,
-      members.map((one) => keeperOf(one, via)),
-    );
+  const authority = authorityAmong(leaving, seen);
+  return (authority === undefined ? [] : holdersAfterSpread(...authority)).map((host) => ({
+    kind: 'forget-certificate',
+    host,
+    name,
+    title: `deletes ${name} from the CA's directory on ${host.name}`,
+  }));
+}
+
+/** Returns the steps that keep the CA on enough of the remaining hosts, or a remark if no host that answers has it. */
+function keepAuthority(name: string, leaving: Member | undefined, seen: Survey): readonly Step[] {
+  if (typeof seen.via.config.tls === 'string') return [];
+  const authority = authorityAmong(leaving, seen);
+  if (authority !== undefined) return spreadAuthority(...authority);
   return [
     remark(`note: no host other than ${name} has the CA in ${PKI}: make sure that you have a copy`),
   ];

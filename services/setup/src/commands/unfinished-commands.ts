@@ -13,6 +13,8 @@ export interface HostNotes extends Pick<Facts, 'unfinished' | 'rebootDue'> {
   readonly name: string;
   /** Whether it has the cluster's CA. */
   readonly hasAuthority?: boolean;
+  /** Whether `replace-ca` has begun there, and has not ended. */
+  readonly isReplacingAuthority?: boolean;
   /** The services in which the host differs on purpose. */
   readonly differs: readonly string[];
   /** Whether `copy-services` has installed services there, and has not seen them work. */
@@ -52,7 +54,7 @@ export function unfinishedCommands(hosts: Hosts, cluster: Cluster | undefined): 
   const noted = [changes, handBacks, upgrades, reboots, copies].flatMap((find) => find(hosts));
   // A command that has left a note explains a missing service better than `add-service` does.
   const found = noted.length > 0 || cluster === undefined ? noted : additions(hosts, cluster);
-  return [...found, ...configurations(hosts, cluster)];
+  return [...found, ...configurations(hosts, cluster), ...replacements(hosts)];
 }
 
 function unfinished(command: string, state: string, how = 'again'): UnfinishedCommand {
@@ -72,6 +74,12 @@ function changes(hosts: Hosts): Found {
       'a change to the cluster has not finished, and may have left maintenance on',
     ),
   );
+}
+
+function replacements(hosts: Hosts): Found {
+  if (!hosts.some(({ isReplacingAuthority }) => isReplacingAuthority)) return [];
+  const state = 'the replacement of the CA has not finished, so the old keys may still be accepted';
+  return [unfinished('koi-setup replace-ca', state)];
 }
 
 function handBacks(hosts: Hosts): Found {

@@ -279,10 +279,12 @@ function leaderlessHints({ via, members, absent }: Survey): readonly string[] {
 }
 
 /** Returns a member with its roles, by which koi chooses the hosts that keep the CA. */
-export function keeperOf(member: Member, via: Member) {
+export function keeperOf(member: Member, { via, cluster }: Survey) {
   const votes = via.config.electors.some(({ name }) => name === member.name);
   const { units, enabled } = member.facts;
-  return { ...member, votes, runsServices: `${units} ${enabled}`.includes('runner') };
+  // A runner that the leader has never heard of runs no services.
+  const isKnown = !cluster?.leader || cluster.runners.some(({ name }) => name === member.name);
+  return { ...member, votes, runsServices: isKnown && `${units} ${enabled}`.includes('runner') };
 }
 
 /** Throws if a host that the cluster hears cannot be used over ssh, or if a member lacks koi-setup. */

@@ -10,12 +10,22 @@ import { parseYaml } from '@koi/lib/config/yaml-parser';
 import { HANDED_BACK } from '@koi/lib/services/hand-back';
 import { UPGRADE_FILE } from '@koi/lib/services/major-upgrade';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import { signedByAny } from '@koi/lib/tls/tls-files';
 import { ask, type Host } from './shell-host.ts';
 
 /** The name of this machine while it is unknown whether it is a member. */
 export const THIS_HOST = 'this host';
 
 export const PKI = '/etc/koi/pki';
+
+/**
+ * The staging directory for a copy of the CA. It is emptied before each copy, so it has a name that no administrator
+ * would choose.
+ */
+export const PKI_STAGE = `${PKI}.koi-copy`;
+
+/** Exists on the hosts that have the CA, until `replace-ca` has finished. */
+export const REPLACED_AUTHORITIES = `${PKI}/replaced.pem`;
 
 /** The remedy if no host has that directory. */
 export const LOST_AUTHORITY =
@@ -45,11 +55,12 @@ const QUESTIONS = {
   installed: `cat ${INSTALLED}`,
   configText: `cat ${CONFIG_FILE}`,
   trusted: 'cat /etc/koi/tls/ca.pem',
-  certificate: 'cat /etc/koi/tls/host.pem',
+  // A certificate is of no use without its key.
+  certificate: 'test -s /etc/koi/tls/host.key && cat /etc/koi/tls/host.pem',
   authority: `cat ${PKI}/ca.pem`,
   unfinished: `cat ${UNFINISHED}`,
   rebootDue: `cat ${REBOOT_DUE}`,
-  noteFiles: `ls -d ${HANDED_BACK} ${UPGRADE_FILE} ${UNWATCHED} ${UNFINISHED_CONFIG}*`,
+  noteFiles: `ls -d ${HANDED_BACK} ${UPGRADE_FILE} ${UNWATCHED} ${PKI_STAGE} ${REPLACED_AUTHORITIES} ${UNFINISHED_CONFIG}*`,
   units: 'for unit in elector runner; do systemctl -q is-active koi-$unit && echo $unit; done',
   enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };
@@ -143,6 +154,16 @@ export function runs({ units }: Facts, daemon: 'elector' | 'runner'): boolean {
   return units.split('\n').includes(daemon);
 }
 
+/** Whether a host has one of the paths in `noteFiles`. */
+export function hasPath({ noteFiles }: Facts, path: string): boolean {
+  return noteFiles.split('\n').includes(path);
+}
+
+/** Whether a host's copy of the CA shows that `replace-ca` has begun, and has not ended. */
+export function isReplacingAuthority(facts: Facts): boolean {
+  return hasPath(facts, REPLACED_AUTHORITIES);
+}
+
 /** The services for which `copy-config` has begun on a host, and has not ended. */
 export function unfinishedConfigs({ noteFiles }: Facts): readonly string[] {
   return noteFiles
@@ -166,13 +187,18 @@ function keysIn(certificate: Buffer): readonly Buffer[] {
   }
 }
 
+/** A plan compares the same few files many times, and parsing a certificate is slow. */
+const FINGERPRINTS = new Map<string, readonly string[]>();
+
 /**
  * Returns the fingerprints of the CAs in a file: those of their certificates, and those of their keys. A CA keeps its
  * key when it is renewed.
  */
 export function authoritiesIn(pem: string): readonly string[] {
-  const certificates = certificatesIn(pem);
-  return [...certificates, ...certificates.flatMap(keysIn)].map((bytes) => hash('sha256', bytes));
+  return FINGERPRINTS.getOrInsertComputed(pem, () => {
+    const certificates = certificatesIn(pem);
+    return [...certificates, ...certificates.flatMap(keysIn)].map((bytes) => hash('sha256', bytes));
+  });
 }
 
 /** Whether the certificate has the role of an elector in this cluster. */
@@ -182,6 +208,16 @@ export function mayVote(certificate: string, cluster: string): boolean {
     cluster,
   );
   return identities.some(({ role }) => role === 'elector');
+}
+
+/** Whether one of the CAs in a PEM file has signed a certificate. False if that is missing or damaged. */
+export function isSignedByAny(certificate: string, authorities: string): boolean {
+  try {
+    const signers = certificatesIn(authorities).map((bytes) => new X509Certificate(bytes));
+    return signedByAny(new X509Certificate(certificate), signers);
+  } catch {
+    return false;
+  }
 }
 
 /** Whether two files of CAs have one in common. */

@@ -8,6 +8,7 @@ import type { ServiceTree } from '../own-host/service-tree.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
 import type { FilesTransfer } from './application-files.ts';
+import type { CertificateAction } from './certificate-lines.ts';
 import type { ChangeNote } from './change-note.ts';
 import type { ElectorList, Member } from './cluster-survey.ts';
 import type { Facts } from './host-facts.ts';
@@ -45,16 +46,6 @@ type InstallAction =
   | On<'write-settings', { input: string; restarts: readonly Daemon[] }>
   | On<'test-notify'>
   | On<'show-cluster'>;
-
-type CertificateAction =
-  | On<'issue-certificate', { name: string; votes: boolean }>
-  | On<'renew-certificate', { name: string }>
-  | On<'copy-bundle', { from: Host; withConfig: boolean }>
-  | On<'renew-all'>
-  /** Replaces these files of a running host with those of its bundle. A power cut leaves each of them whole. */
-  | On<'replace-tls', { from: Host; files: Names }>
-  /** Adds the files of the CA's directory to any that the host has. */
-  | On<'copy-authority', { from: Host }>;
 
 type ServiceAction =
   | On<'write-without', { services: Names }>

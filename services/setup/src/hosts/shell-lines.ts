@@ -4,6 +4,7 @@ import { PYTHON_CACHE } from '@koi/lib/settings/local-agent';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { isOrder } from '../own-host/admin-orders.ts';
 import { wordsOf } from '../own-host/wanted-times.ts';
+import { CERTIFICATE, CERTIFICATE_LINES, SYNC, UNPACK_BUNDLE } from './certificate-lines.ts';
 import { linesOfNote } from './change-note.ts';
 import {
   INSTALLED,
@@ -29,39 +30,6 @@ const INSTALLERS: Readonly<Record<PackageFormat, string>> = {
   '.rpm': `if command -v dnf; then dnf install -y ${PACKAGE}.rpm; else rpm -U --replacepkgs ${PACKAGE}.rpm; fi`,
   '.tar.gz': `mkdir ${PACKAGE} && tar -xzf ${PACKAGE}.tar.gz -C ${PACKAGE} && ${PACKAGE}/*/install`,
 };
-
-const CERTIFICATE = '/etc/koi/tls/host.pem';
-
-/**
- * The staging directory for a copy of the CA. It is emptied before each copy, so it has a name that no administrator
- * would choose.
- */
-const ARRIVING_PKI = `${PKI}.koi-copy`;
-
-/** The same for a bundle. */
-const ARRIVING_BUNDLE = '/etc/koi/tls.koi-copy';
-
-/** tar and the shell leave their files in the cache, and after a power cut such files are empty. */
-const SYNC = 'sync -f /etc/koi';
-
-/** The certificate gets its name last, so a host that has it has the whole bundle. */
-const UNPACK_BUNDLE = inTurn(
-  'tar -x -C /etc/koi --transform s/host.pem/host.pem.new/',
-  SYNC,
-  `mv ${CERTIFICATE}.new ${CERTIFICATE}`,
-  SYNC,
-);
-
-/** A host counts as having the CA once it has ca.pem, so that file comes last. */
-const PLACE_AUTHORITY = inTurn(
-  `mv ${ARRIVING_PKI}/ca.pem ${ARRIVING_PKI}/ca.pem.new`,
-  `mkdir -p -m 700 ${PKI}`,
-  `cp -a ${ARRIVING_PKI}/. ${PKI}/`,
-  SYNC,
-  `mv ${PKI}/ca.pem.new ${PKI}/ca.pem`,
-  `rm -r ${ARRIVING_PKI}`,
-  SYNC,
-);
 
 /** The exit code for a missing file. Neither ssh nor sudo has it, so a failed login is not taken for that. */
 const EXIT_FILE_MISSING = 9;
@@ -134,46 +102,7 @@ const LINES: Lines = {
     return on(host, `blocked=0; ${wait}; ${getCluster}`);
   },
 
-  'issue-certificate'({ host, name, votes }) {
-    const node = `${PKI}/nodes/${name}`;
-    const keepOld = `{ ! test -e ${node} || mv ${node} ${PKI}/nodes/.${name}.$(date +%s); }`;
-    const roles = votes ? ['--runner', '--elector'] : ['--runner'];
-    return on(host, inTurn(keepOld, words('koi-setup', 'pki', 'issue', name, ...roles)));
-  },
-  'renew-certificate': ({ host, name }) => setup(host, 'pki', 'renew', name, '--new-key'),
-  'copy-bundle'({ host, from, withConfig }) {
-    const pack = setup(from, 'pki', 'bundle', host.name, ...(withConfig ? [] : ['--tls-only']));
-    // With an old certificate and the new koi.yaml, the host would seem complete.
-    const unpack = inTurn(...(withConfig ? [`rm -f ${CERTIFICATE}`] : []), UNPACK_BUNDLE);
-    return `${pack} | ${on(host, unpack)}`;
-  },
-  'renew-all': ({ host }) => on(host, inTurn('koi-setup pki renew >/dev/null', SYNC)),
-  'replace-tls'({ host, from, files }) {
-    const pack = setup(from, 'pki', 'bundle', host.name, '--tls-only');
-    const unpack = inTurn(
-      `rm -rf ${ARRIVING_BUNDLE}`,
-      `mkdir -m 700 ${ARRIVING_BUNDLE}`,
-      `tar -x -C ${ARRIVING_BUNDLE}`,
-      SYNC,
-      words('mv', ...files.map((file) => `${ARRIVING_BUNDLE}/tls/${file}`), '/etc/koi/tls/'),
-      `rm -r ${ARRIVING_BUNDLE}`,
-      SYNC,
-    );
-    return `${pack} | ${on(host, unpack)}`;
-  },
-  'copy-authority'({ host, from }) {
-    const unpack = inTurn(
-      `rm -rf ${ARRIVING_PKI}`,
-      `mkdir -m 700 ${ARRIVING_PKI}`,
-      `tar -x -p -C ${ARRIVING_PKI}`,
-    );
-    // tar does not notice if its input ends between two files. Only the pipeline's exit code shows that all have
-    // arrived.
-    return inTurn(
-      `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`,
-      on(host, PLACE_AUTHORITY),
-    );
-  },
+  ...CERTIFICATE_LINES,
 
   'write-without': ({ host, services }) => setup(host, 'write-without', ...services),
   'write-listen': ({ host, model }) => setup(host, 'write-listen', model),

@@ -22,6 +22,9 @@ export const BACKDATED: Duration = DAY;
 /** A hundred years, so that no cluster stops because nobody has renewed a certificate. All end with their CA. */
 export const AUTHORITY_LIFETIME: Duration = 36_525 * DAY;
 
+/** The lifetime of a certificate for an administrator or a reader, unless another one was asked for. */
+export const PERSON_LIFETIME: Duration = 365 * DAY;
+
 export interface Validity {
   readonly from: WallTime;
   readonly until: WallTime;
@@ -38,7 +41,7 @@ export interface CertificateRequest {
   readonly name: string;
   /** One or more of elector, runner and admin, or reader alone. */
   readonly roles: readonly Identity['role'][];
-  /** The private key of the owner, as PEM. */
+  /** The owner's key as PEM, either the private or the public one. */
   readonly key: string;
   readonly validity: Validity;
 }

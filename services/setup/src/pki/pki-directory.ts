@@ -2,20 +2,34 @@
 //
 //   ca.pem                       the certificates of the CAs that hosts trust, the newest first
 //   ca-KEYID.key                 the key of each CA; the newest CA signs
-//   nodes/NODE/host.pem          the certificate of a host or user
-//   nodes/NODE/host-KEYID.key    its key; older keys are kept
+//   replaced.pem                 the CAs that an unfinished `replace-ca` replaces
+//   nodes/NODE/host.pem          the latest certificate of a host or user
+//   nodes/NODE/days              the lifetime that was asked for a user's certificates, if any
 //
-// The name of a key's file is derived from the key. So renaming a new ca.pem or host.pem into place changes certificate
-// and key together, and a crash before that leaves only an unused key. Names that start with a dot are ignored.
+// The name of a key's file is derived from the key. So renaming a new ca.pem into place changes certificate and key
+// together, and a crash before that leaves only an unused key. Names that start with a dot are ignored.
+//
+// The keys of hosts and users are never stored here: each bundle gets a new one. Until its first bundle, a node has a
+// certificate for a key that nobody has, which only records its roles and its CA. Releases up to 0.4.0 stored those
+// keys as nodes/NODE/host-KEYID.key.
 import { createHash, createPublicKey, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
-import { type Identity, identitiesOf } from '@koi/lib/base/identity';
+import { type Identity, identitiesOf, isPerson } from '@koi/lib/base/identity';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import { createFile, draftPathOf, renameDurably, replaceFile } from '@koi/lib/base/replace-file';
-import type { WallTime } from '@koi/lib/base/time';
+import type { Duration, WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { DAY } from '@koi/lib/tls/certificate-expiry';
 import {
   AUTHORITY_LIFETIME,
   type CertifiedKey,
@@ -23,6 +37,7 @@ import {
   clusterOfAuthority,
   issueCertificate,
   makeKey,
+  PERSON_LIFETIME,
   validFor,
 } from './certificate-maker.ts';
 
@@ -38,6 +53,9 @@ export const SECRET_MODE = 0o600;
 export interface StoredCertificate {
   readonly pem: string;
   readonly x509: X509Certificate;
+}
+
+export interface Authority extends StoredCertificate {
   /** The path of its key. The file may be missing. */
   readonly keyFile: string;
 }
@@ -46,13 +64,15 @@ export interface StoredCertificate {
 export interface CertifiedNode extends StoredCertificate {
   readonly name: string;
   readonly identities: readonly Identity[];
+  /** The lifetime that was asked for a user's certificates. Undefined: the default. */
+  readonly days: number | undefined;
 }
 
 export interface Pki {
   readonly directory: string;
   readonly cluster: string;
   /** The CAs, the newest first: it signs. */
-  readonly authorities: readonly [StoredCertificate, ...StoredCertificate[]];
+  readonly authorities: readonly [Authority, ...Authority[]];
   /** Hosts and users, sorted by name. */
   readonly nodes: readonly CertifiedNode[];
 }
@@ -60,7 +80,7 @@ export interface Pki {
 /** Reads the certificates of the CAs, hosts and users in a PKI directory. Throws if it has no CA of koi. */
 export function readPki(directory: string): Pki {
   const file = join(directory, 'ca.pem');
-  const [newest, ...older] = readAuthorities(file).map((pem) => readCertificate(pem, file, 'ca'));
+  const [newest, ...older] = readAuthorities(file);
   const cluster = newest === undefined ? undefined : clusterOfAuthority(newest.x509);
   if (newest === undefined || cluster === undefined) {
     throw refused(`${file} is not a CA certificate created by \`koi-setup pki init\``);
@@ -68,7 +88,7 @@ export function readPki(directory: string): Pki {
   const folder = join(directory, 'nodes');
   const names = existsSync(folder) ? readdirSync(folder) : [];
   const nodes = names
-    .filter((name) => NAME_PATTERN.test(name))
+    .filter((name) => NAME_PATTERN.test(name) && existsSync(join(folder, name, 'host.pem')))
     .toSorted()
     .map((name) => readNode(folder, cluster, name));
   return { directory, cluster, authorities: [newest, ...older], nodes };
@@ -85,7 +105,7 @@ export function nodeOf({ nodes, directory }: Pki, name: string): CertifiedNode {
   );
 }
 
-function readKeyFile(file: string): string {
+export function readKeyFile(file: string): string {
   if (existsSync(file)) return readFileSync(file, 'utf8');
   throw refused(`the key ${file} is missing`, 'restore it from a backup');
 }
@@ -107,7 +127,7 @@ export async function createPki(
   mkdirSync(made, { mode: DIRECTORY_MODE });
   try {
     const pki = await addAuthority(made, cluster, [], now);
-    for (const name of names) await addNode(pki, name, ['elector', 'runner'], now);
+    for (const name of names) await addNode(pki, { name, roles: ['elector', 'runner'] }, now);
     await beforeRename();
     await renameDurably(made, target);
   } finally {
@@ -128,7 +148,7 @@ export async function addAuthority(
 ): Promise<Pki> {
   const key = makeKey();
   const certificate = await certifyAuthority(cluster, key, validFor(AUTHORITY_LIFETIME, now));
-  await createFile(join(directory, keyName('ca', key)), key, { mode: SECRET_MODE });
+  await createFile(join(directory, keyName(key)), key, { mode: SECRET_MODE });
   await writeAuthorities(directory, [certificate, ...older]);
   return readPki(directory);
 }
@@ -154,46 +174,75 @@ export async function writeAuthorities(
   await replaceFile(join(directory, 'ca.pem'), certificates.join(''), { mode: PUBLIC_MODE });
 }
 
-type Roles = readonly Identity['role'][];
+/** Whom a certificate is for. */
+interface Owner {
+  readonly name: string;
+  readonly roles: readonly Identity['role'][];
+  readonly days?: number | undefined;
+}
 
-/** Makes and stores the first key and certificate for a host or a user. Returns the new entry. */
-export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTime) {
-  const key = makeKey();
-  const certificate = await certify(pki, name, roles, key, now);
-  const folder = join(pki.directory, 'nodes', name);
+function ownerOf({ name, identities, days }: CertifiedNode): Owner {
+  return { name, roles: identities.map(({ role }) => role), days };
+}
+
+/** Registers a host or a user, whose first bundle will have its key. Returns the new entry. */
+export async function addNode(pki: Pki, owner: Owner, now: WallTime) {
+  const certificate = await certify(pki, pki.authorities[0], owner, makeKey(), now);
+  const folder = join(pki.directory, 'nodes', owner.name);
   const made = draftPathOf(folder);
   mkdirSync(made, { recursive: true, mode: DIRECTORY_MODE });
-  await createFile(join(made, keyName('host', key)), key, { mode: SECRET_MODE });
-  await createFile(join(made, 'host.pem'), certificate, { mode: PUBLIC_MODE });
+  await storeNode(made, certificate, owner.days);
   await renameDurably(made, folder);
-  return readNode(dirname(folder), pki.cluster, name);
+  return readNode(dirname(folder), pki.cluster, owner.name);
 }
 
 /**
- * Replaces the stored certificate of a host or a user by a new one with the same roles, for the existing key or a new
- * one.
+ * Replaces the stored certificate of a host or a user by one from the newest CA, with the same roles. A CA never signs
+ * a key that it has not signed before, since that key may be the reason why the older CA is being replaced.
  */
-export async function renewNode(pki: Pki, node: CertifiedNode, newKey: boolean, now: WallTime) {
-  const folder = dirname(node.keyFile);
-  const key = newKey ? makeKey() : readKeyFile(node.keyFile);
-  const roles = node.identities.map(({ role }) => role);
-  const certificate = await certify(pki, node.name, roles, key, now);
-  if (newKey) await createFile(join(folder, keyName('host', key)), key, { mode: SECRET_MODE });
+export async function renewNode(
+  pki: Pki,
+  node: CertifiedNode,
+  { newKey, days = node.days }: { readonly newKey: boolean; readonly days?: number | undefined },
+  now: WallTime,
+): Promise<void> {
+  const [newest] = pki.authorities;
+  const keepsKey = !newKey && authorityOf(node, [newest]) !== undefined;
+  const key = keepsKey ? node.x509.publicKey.export({ format: 'pem', type: 'spki' }) : makeKey();
+  const certificate = await certify(pki, newest, { ...ownerOf(node), days }, key, now);
+  await storeNode(join(pki.directory, 'nodes', node.name), certificate, days);
+}
+
+async function storeNode(folder: string, certificate: string, days?: number): Promise<void> {
+  if (days !== undefined)
+    await replaceFile(join(folder, 'days'), `${days}\n`, { mode: PUBLIC_MODE });
   await replaceFile(join(folder, 'host.pem'), certificate, { mode: PUBLIC_MODE });
 }
 
-/** Makes a certificate with the newest CA. Throws if that has expired. */
-function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTime) {
-  const [newest] = pki.authorities;
-  const end = newest.x509.validToDate.getTime();
+/** Deletes the keys of hosts and users that an earlier release has stored, also in entries that were moved aside. */
+export function dropStoredKeys(directory: string): void {
+  const patterns = ['nodes/*/host-*.key', 'nodes/.*/host-*.key'];
+  for (const file of globSync(patterns, { cwd: directory }))
+    rmSync(join(directory, file), { force: true });
+}
+
+/** Makes a certificate with this CA. Throws if that has expired. */
+function certify(pki: Pki, signer: Authority, owner: Owner, key: string, now: WallTime) {
+  const end = signer.x509.validToDate.getTime();
   if (end <= now) {
-    const text = `the CA expired on ${expiryDateOf(newest)}`;
+    const text = `the CA expired on ${expiryDateOf(signer)}`;
     throw refused(text, 'to renew it, run `koi-setup pki renew`');
   }
   // A certificate must not be valid for longer than its CA.
-  const validity = validFor(end - now, now);
-  const authority = { certificate: newest.pem, key: readKeyFile(newest.keyFile) };
+  const validity = validFor(Math.min(lifetimeOf(owner), end - now), now);
+  const authority = { certificate: signer.pem, key: readKeyFile(signer.keyFile) };
+  const { name, roles } = owner;
   return issueCertificate(authority, { cluster: pki.cluster, name, roles, key, validity });
+}
+
+function lifetimeOf({ roles, days }: Owner): Duration {
+  if (!isPerson(roles.map((role) => ({ role })))) return AUTHORITY_LIFETIME;
+  return days === undefined ? PERSON_LIFETIME : days * DAY;
 }
 
 /** Returns the date on which a certificate expires, as YYYY-MM-DD in UTC. */
@@ -203,16 +252,28 @@ export function expiryDateOf({ x509 }: StoredCertificate): string {
 
 function readNode(nodes: string, cluster: string, name: string): CertifiedNode {
   const file = join(nodes, name, 'host.pem');
-  const certificate = readCertificate(readFileSync(file, 'utf8'), file, 'host');
-  const { identities } = identitiesOf(certificate.x509, cluster);
-  return { name, identities: identities.filter((one) => one.name === name), ...certificate };
+  const certificate = readCertificate(readFileSync(file, 'utf8'), file);
+  const identities = identitiesOf(certificate.x509, cluster).identities.filter(
+    (one) => one.name === name,
+  );
+  return { name, identities, days: readDays(join(nodes, name, 'days')), ...certificate };
 }
 
-function readAuthorities(file: string): readonly string[] {
+function readDays(file: string): number | undefined {
+  if (!existsSync(file)) return undefined;
+  const text = readFileSync(file, 'utf8').trim();
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw refused(`${file} does not contain a number of days`, 'correct the file, or remove it');
+}
+
+/** Reads the CAs in a file of the PKI directory. Throws if the file does not exist. */
+export function readAuthorities(file: string): readonly Authority[] {
   try {
     const text = readFileSync(file, 'utf8');
     const found = text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
-    return found.map((pem) => `${pem}\n`);
+    return found
+      .map((pem) => readCertificate(`${pem}\n`, file))
+      .map((one) => ({ ...one, keyFile: join(dirname(file), keyName(one.x509)) }));
   } catch (error) {
     if (!hasCode(error, 'ENOENT')) throw error;
     throw refused(
@@ -222,22 +283,19 @@ function readAuthorities(file: string): readonly string[] {
   }
 }
 
-function readCertificate(pem: string, file: string, kind: KeyKind): StoredCertificate {
+function readCertificate(pem: string, file: string): StoredCertificate {
   try {
-    const x509 = new X509Certificate(pem);
-    return { pem, x509, keyFile: join(dirname(file), keyName(kind, x509)) };
+    return { pem, x509: new X509Certificate(pem) };
   } catch (error) {
     throw refused(`${file} is not a certificate: ${String(error)}`);
   }
 }
 
-type KeyKind = 'ca' | 'host';
-
-/** The file name of a key. It contains a hash of the public key, which is also in the certificate. */
-function keyName(kind: KeyKind, of: string | X509Certificate): string {
+/** The file name of a CA's key. It contains a hash of the public key, which is also in the certificate. */
+function keyName(of: string | X509Certificate): string {
   const key = typeof of === 'string' ? createPublicKey(of) : of.publicKey;
   const bytes = key.export({ format: 'der', type: 'spki' });
-  return `${kind}-${createHash('sha256').update(bytes).digest('hex').slice(0, 16)}.key`;
+  return `ca-${createHash('sha256').update(bytes).digest('hex').slice(0, 16)}.key`;
 }
 
 /** A host's certificate and key, and the CAs that it trusts, as PEM. */
@@ -246,16 +304,39 @@ export interface HostMaterial extends CertifiedKey {
 }
 
 /**
- * Returns a host's certificate, its private key and the trusted CAs from the PKI directory, as PEM. Throws if one is
- * missing.
+ * Makes a new key and its certificate for a host or a user, passes them to `deliver`, and then stores the certificate.
+ * The CA of the previous certificate signs, because the hosts may not trust a newer one yet. Returns the new entry.
  */
-export function hostMaterial(pki: Pki, name: string): HostMaterial {
-  const { pem, keyFile } = nodeOf(pki, name);
-  const ca = pki.authorities.map((authority) => authority.pem).join('');
-  return { ca, certificate: pem, key: readKeyFile(keyFile) };
+export async function deliverKey(
+  pki: Pki,
+  name: string,
+  now: WallTime,
+  deliver: (material: HostMaterial) => void | Promise<void>,
+): Promise<CertifiedNode> {
+  const node = nodeOf(pki, name);
+  const signer = authorityOf(node, pki.authorities);
+  if (signer === undefined) {
+    throw refused(
+      `${name} was locked out when the CA was replaced`,
+      `if ${name} should have access again, run \`koi-setup pki renew ${name}\` first`,
+    );
+  }
+  const key = makeKey();
+  const certificate = await certify(pki, signer, ownerOf(node), key, now);
+  await deliver({ ca: pki.authorities.map(({ pem }) => pem).join(''), certificate, key });
+  const nodes = join(pki.directory, 'nodes');
+  await storeNode(join(nodes, name), certificate);
+  return readNode(nodes, pki.cluster, name);
 }
 
 /** The CA that has signed a certificate; undefined: it is not among these. */
-export function authorityOf({ x509 }: CertifiedNode, authorities: readonly StoredCertificate[]) {
+export function authorityOf({ x509 }: StoredCertificate, authorities: readonly Authority[]) {
   return authorities.find((one) => x509.verify(one.x509.publicKey));
+}
+
+/** Reads a PKI directory for a command that changes it, and deletes the keys that an earlier release has left there. */
+export function openPki(directory: string): Pki {
+  const pki = readPki(directory);
+  dropStoredKeys(directory);
+  return pki;
 }

@@ -1,9 +1,10 @@
 // The common parts of all `koi-setup pki` commands: their files, their error messages, and their output, which lists
 // the results and the commands to type next.
 import { hostname } from 'node:os';
+import { type Identity, isPerson } from '@koi/lib/base/identity';
 import { quotePath } from '@koi/lib/base/quote-path';
 import { printAnswer } from '@koi/lib/terminal/answer';
-import { Failure, refused } from '@koi/lib/terminal/command-failure';
+import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE, configFailure, configFile } from '@koi/lib/terminal/config-choice';
 import { line, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
@@ -69,6 +70,15 @@ function explainFileError(error: unknown): never {
     );
   }
   throw refused((error as Error).message);
+}
+
+/** Throws a usage error about --days, unless the certificate is for an administrator or a reader. */
+export function requirePerson(name: string, identities: readonly Pick<Identity, 'role'>[]): void {
+  if (isPerson(identities)) return;
+  throw misused(
+    `--days is only for administrators and readers, but ${name} is a host`,
+    "leave it out: a host's certificate lasts as long as the CA, so that the cluster never stops",
+  );
 }
 
 /** This host's name as in the list: with or without its domain. Undefined: the list does not have it. */

@@ -18,7 +18,7 @@ test('renew-certificates: the standby gets the CA, and the witness does not', as
     type: command(renew, [], { via: 'b' }),
     atEnd(world) {
       requireMembers(world, 'abc', 'ab');
-      const holders = world.hosts.filter(({ disk }) => disk.read(`${PKI}/ca.key`) !== '');
+      const holders = world.hosts.filter(({ disk }) => disk.list(PKI).length > 0);
       assert.deepEqual(
         holders.map(({ name }) => name),
         ['a', 'b'],

@@ -9,32 +9,67 @@ import {
 
 export const CLUSTER = 'koi';
 
-const key = makeKey();
 const validity = validFor(AUTHORITY_LIFETIME, Date.now());
 
-export const AUTHORITY = await certifyAuthority(CLUSTER, key, validity);
+const ISSUED: { name: string; votes: boolean; authority: string; pem: string }[] = [];
 
-const OF_VOTERS = await issueAll(['elector', 'runner']);
-const OF_OTHERS = await issueAll(['runner']);
+/** The first CA, and those that replace it, in their order. */
+export const AUTHORITIES = [
+  await makeAuthority(),
+  await makeAuthority(),
+  await makeAuthority(),
+] as const;
 
-async function issueAll(roles: readonly ('elector' | 'runner')[]) {
-  const issued = new Map<string, string>();
+export const [AUTHORITY] = AUTHORITIES;
+
+async function makeAuthority(): Promise<string> {
+  const key = makeKey();
+  const authority = await certifyAuthority(CLUSTER, key, validity);
   for (const name of 'abcde') {
-    const request = { cluster: CLUSTER, name, roles, key, validity };
-    issued.set(name, await issueCertificate({ certificate: AUTHORITY, key }, request));
+    for (const votes of [true, false]) {
+      const roles = votes ? (['elector', 'runner'] as const) : (['runner'] as const);
+      const request = { cluster: CLUSTER, name, roles, key, validity };
+      const pem = await issueCertificate({ certificate: authority, key }, request);
+      ISSUED.push({ name, votes, authority, pem });
+    }
   }
-  return issued;
+  return authority;
 }
 
+const BY_TEXT = new Map(ISSUED.map((one) => [one.pem, one]));
+
 /** A key is only a text. It follows the certificate that it belongs to, where parsers ignore it. */
-export function certificateFor(name: string, votes: boolean, ownKey: string): string {
-  return `${(votes ? OF_VOTERS : OF_OTHERS).get(name)}${ownKey}`;
+export function certificateFor(
+  name: string,
+  votes: boolean,
+  ownKey: string,
+  authority = AUTHORITY,
+): string {
+  const issued = ISSUED.find(
+    (one) => one.name === name && one.votes === votes && one.authority === authority,
+  );
+  return `${issued?.pem}${ownKey}`;
 }
 
 export function keyOf(certificate: string): string {
   return certificate.slice(certificate.lastIndexOf('\n') + 1);
 }
 
+function contentOf(certificate: string) {
+  return BY_TEXT.get(certificate.slice(0, certificate.lastIndexOf('\n') + 1));
+}
+
 export function letsVote(name: string, certificate: string): boolean {
-  return certificate === certificateFor(name, true, keyOf(certificate));
+  const content = contentOf(certificate);
+  return content?.name === name && content.votes;
+}
+
+/** The CA that has signed a certificate. */
+export function signerOf(certificate: string): string {
+  return contentOf(certificate)?.authority ?? 'no CA';
+}
+
+/** The CAs in a file, the newest first. */
+export function authoritiesOf(file: string): readonly string[] {
+  return AUTHORITIES.filter((one) => file.includes(one)).toReversed();
 }

@@ -5,7 +5,6 @@ import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { recordForSurvivors } from '../../../../services/elector/src/core/leadership/lost-majority.ts';
 import { PKI, REBOOT_DUE } from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Daemon } from '../../../../services/setup/src/hosts/host-work.ts';
-import type { Twins } from './file-actions.ts';
 import {
   acceptLoss,
   confirmDown,
@@ -19,7 +18,7 @@ import {
   turnMaintenance,
 } from './memory-admin.ts';
 import { CERTIFICATE, KEY, type MemoryHost, NO_RECORD, TRUSTED } from './memory-host.ts';
-import type { MemoryShell } from './memory-shell.ts';
+import type { MemoryShell, Twins } from './memory-shell.ts';
 
 export const BOOTS_IN: Duration = 3_000;
 

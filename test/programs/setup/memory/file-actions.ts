@@ -4,7 +4,6 @@ import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
-import { parseConfig } from '@koi/lib/config/config-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { linesOfNote } from '../../../../services/setup/src/hosts/change-note.ts';
@@ -15,7 +14,6 @@ import {
   UNFINISHED_CONFIG,
   UNWATCHED,
 } from '../../../../services/setup/src/hosts/host-facts.ts';
-import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import {
   withElectors,
   withReceiver,
@@ -23,36 +21,17 @@ import {
 } from '../../../../services/setup/src/own-host/config-rewrite.ts';
 import { withSettings } from '../../../../services/setup/src/own-host/host-settings.ts';
 import { withTimes } from '../../../../services/setup/src/own-host/timing-section.ts';
-import { newClusterText, textForNode } from '../../../../services/setup/src/pki/pki-config.ts';
-import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
-import {
-  AGENTS,
-  CERTIFICATE,
-  KEY,
-  type MemoryHost,
-  PROGRAM,
-  SERVICES,
-  TRUSTED,
-} from './memory-host.ts';
-import type { MemoryShell } from './memory-shell.ts';
+import { newClusterText } from '../../../../services/setup/src/pki/pki-config.ts';
+import { AUTHORITY_FILES, bundleFrom, issuedFile, unpackBundle } from './certificate-actions.ts';
+import { CLUSTER, certificateFor } from './certificates.ts';
+import { AGENTS, CERTIFICATE, KEY, PROGRAM, SERVICES } from './memory-host.ts';
+import { type MemoryShell, putInPlace, sync, type Twins, unpack } from './memory-shell.ts';
 import { remembering } from './remembering.ts';
 import { flawIn, SERVER_CONFIG, servicesIn } from './service-files.ts';
 
-/** Each throws a `Failure` if its line would fail. */
-export type Twins = {
-  readonly [Kind in Action['kind']]?: (
-    shell: MemoryShell,
-    action: Action & { kind: Kind },
-  ) => void | Promise<void>;
-};
-
 const STAGE = `${SERVICES}.new`;
 
-export const AUTHORITY_FILES = { [`${PKI}/ca.pem`]: AUTHORITY, [`${PKI}/ca.key`]: 'key of the CA' };
-
 export const nodeAt = (name: string) => ({ name, address: `${name}:42012`, known: true });
-
-export const issuedFile = (name: string) => `${PKI}/nodes/${name}/host.pem`;
 
 export const clusterText = remembering((name: string, voters: readonly string[]) =>
   newClusterText(CLUSTER, name, voters.map(nodeAt), ''),
@@ -63,10 +42,6 @@ const rewritten = remembering(withElectors);
 const watched = remembering(withWatchdog);
 
 const timed = remembering(withTimes);
-
-const adapted = remembering((text: string, name: string) =>
-  textForNode({ file: CONFIG_FILE, text, config: parseConfig(text, CONFIG_FILE, name) }, name),
-);
 
 export const FILE_ACTIONS: Twins = {
   'require-koi'({ machine }) {
@@ -79,7 +54,7 @@ export const FILE_ACTIONS: Twins = {
     const installed = `${hash('sha256', readFileSync(file))} ${VERSION}`;
     shell.effect('recording the package', () => disk.store(INSTALLED, installed));
   },
-  'create-cluster'(shell, { nodes }) {
+  'create-cluster'(shell, { host, nodes }) {
     const { disk, name } = shell.machine;
     const names = nodes.map((node) => node.name);
     if (!disk.has(`${PKI}/ca.pem`)) {
@@ -89,51 +64,16 @@ export const FILE_ACTIONS: Twins = {
         for (const one of names)
           disk.store(issuedFile(one), certificateFor(one, true, 'first key'));
       });
-      unpack(shell, bundleFor(name, shell.machine, false));
+      unpack(shell, bundleFrom(shell, host, false));
     }
     sync(shell);
   },
   'copy-first-bundle'(shell, { from }) {
     const { disk, name } = shell.machine;
     if (disk.read(KEY) !== '' && disk.read(CERTIFICATE) !== '') return;
-    unpackBundle(shell, bundleFor(name, shell.source(from), name !== from.name));
+    unpackBundle(shell, bundleFrom(shell, from, name !== from.name));
   },
 
-  'issue-certificate': (shell, { name, votes }) => certify(shell, name, votes),
-  'renew-certificate': (shell, { name }) =>
-    certify(shell, name, letsVote(name, shell.machine.disk.read(issuedFile(name)))),
-  'copy-bundle'(shell, { from, withConfig }) {
-    const { disk, name } = shell.machine;
-    if (withConfig) shell.effect('removing the certificate', () => disk.remove(CERTIFICATE));
-    unpackBundle(shell, bundleFor(name, shell.source(from), withConfig));
-  },
-  'copy-authority'(shell, { from }) {
-    const { disk } = shell.machine;
-    const source = shell.source(from).disk;
-    disk.remove(`${PKI}.koi-copy`);
-    // tar does not notice if its input ends between two files.
-    for (const path of source.list(PKI)) {
-      if (!shell.receivesFrom(from)) break;
-      const text = source.read(`${PKI}/${path}`);
-      shell.effect(`unpacking pki/${path}`, () => disk.write(`${PKI}.koi-copy/${path}`, text));
-    }
-    shell.source(from);
-    for (const path of source.list(PKI).filter((one) => one !== 'ca.pem'))
-      shell.effect(`copying pki/${path}`, () =>
-        disk.write(`${PKI}/${path}`, disk.read(`${PKI}.koi-copy/${path}`)),
-      );
-    putInPlace(shell, `${PKI}/ca.pem`, `${PKI}.koi-copy/ca.pem`);
-    shell.effect('removing the stage', () => disk.remove(`${PKI}.koi-copy`));
-    sync(shell);
-  },
-  'renew-all': (shell) => sync(shell),
-  'replace-tls'(shell, { from, files }) {
-    const bundle = bundleFor(shell.machine.name, shell.source(from), false);
-    const paths = files.map((file) => `/etc/koi/tls/${file}`);
-    unpack(shell, Object.fromEntries(paths.map((path) => [`${path}.new`, bundle[path] ?? ''])));
-    for (const path of paths) putInPlace(shell, path);
-    sync(shell);
-  },
   'write-notify'(shell, { receiver, input }) {
     const { disk } = shell.machine;
     if (receiver === 'webhook')
@@ -292,42 +232,4 @@ function writeWatchdog(shell: MemoryShell, device: string | undefined): void {
   const { disk } = shell.machine;
   const text = watched(disk.read(CONFIG_FILE), device, CONFIG_FILE);
   shell.effect('writing the watchdog', () => disk.store(CONFIG_FILE, text));
-}
-
-function sync(shell: MemoryShell): void {
-  shell.effect('sync', () => shell.machine.disk.sync());
-}
-
-function certify(shell: MemoryShell, name: string, votes: boolean): void {
-  const certificate = certificateFor(name, votes, `key of ${shell.world.now}`);
-  shell.effect(`certifying ${name}`, () => shell.machine.disk.store(issuedFile(name), certificate));
-}
-
-type Archive = Readonly<Record<string, string>>;
-
-/** A bundle is so small that it arrives whole or not at all. */
-function bundleFor(name: string, { disk }: MemoryHost, withConfig: boolean): Archive {
-  const certificate = disk.read(issuedFile(name));
-  if (certificate === '') throw refused(`${name} has no certificate`);
-  const tls = { [TRUSTED]: AUTHORITY, [CERTIFICATE]: certificate, [KEY]: keyOf(certificate) };
-  return withConfig ? { ...tls, [CONFIG_FILE]: adapted(disk.read(CONFIG_FILE), name) } : tls;
-}
-
-function unpackBundle(shell: MemoryShell, bundle: Archive): void {
-  const renamed = Object.entries(bundle).map(([path, text]) => [
-    path === CERTIFICATE ? `${path}.new` : path,
-    text,
-  ]);
-  unpack(shell, Object.fromEntries(renamed));
-  putInPlace(shell, CERTIFICATE);
-}
-
-function putInPlace(shell: MemoryShell, path: string, made = `${path}.new`): void {
-  sync(shell);
-  shell.effect(`renaming ${made}`, () => shell.machine.disk.move(made, path));
-}
-
-function unpack(shell: MemoryShell, archive: Archive): void {
-  for (const [path, text] of Object.entries(archive))
-    shell.effect(`writing ${path}`, () => shell.machine.disk.write(path, text));
 }

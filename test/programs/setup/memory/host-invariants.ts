@@ -5,7 +5,7 @@ import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 import { majorityOf } from '@koi/lib/config/timing-rules';
 import type { ElectorList } from '../../../../services/setup/src/hosts/cluster-survey.ts';
 import { UNFINISHED } from '../../../../services/setup/src/hosts/host-facts.ts';
-import { AUTHORITY_FILES } from './file-actions.ts';
+import { AUTHORITY_FILES } from './certificate-actions.ts';
 import { digestOf, listOf, type MemoryCluster, namesIn, timesOf } from './memory-cluster.ts';
 import type { MemoryHost } from './memory-host.ts';
 import { DATABASE, flawIn, servicesIn } from './service-files.ts';

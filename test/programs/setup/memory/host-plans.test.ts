@@ -6,6 +6,7 @@ import './copy-services-stories.ts';
 import './init-stories.ts';
 import './reboot-stories.ts';
 import './remove-host-stories.ts';
+import './replace-ca-stories.ts';
 import './set-times-stories.ts';
 import './spoiled-plans.ts';
 import './watchdog-stories.ts';

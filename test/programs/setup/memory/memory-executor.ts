@@ -10,7 +10,9 @@ import {
   factsIn,
   INSTALLED,
   PKI,
+  PKI_STAGE,
   REBOOT_DUE,
+  REPLACED_AUTHORITIES,
   UNFINISHED,
   UNFINISHED_CONFIG,
   UNWATCHED,
@@ -23,19 +25,20 @@ import {
   thisHost,
 } from '../../../../services/setup/src/hosts/shell-host.ts';
 import { uploadDirectory } from '../../../../services/setup/src/own-host/tree-transfer.ts';
+import { CERTIFICATE_ACTIONS, issuedFile } from './certificate-actions.ts';
 import { ORDERS, UNIT_ACTIONS } from './daemon-actions.ts';
 import { basicsOn, failed, printed } from './executor-basics.ts';
-import { FILE_ACTIONS, issuedFile, nodeAt, type Twins } from './file-actions.ts';
+import { FILE_ACTIONS, nodeAt } from './file-actions.ts';
 import { viewFrom } from './memory-admin.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
-import { CERTIFICATE, MemoryHost, PROGRAM, TRUSTED } from './memory-host.ts';
-import { ConnectionLost, isReachable, MemoryShell, machineAt } from './memory-shell.ts';
+import { CERTIFICATE, KEY, MemoryHost, PROGRAM, TRUSTED } from './memory-host.ts';
+import { ConnectionLost, isReachable, MemoryShell, machineAt, type Twins } from './memory-shell.ts';
 import { remembering } from './remembering.ts';
 import { DATABASE, LOCAL, PASSWORD, servicesIn, treeOn } from './service-files.ts';
 
 const LOGIN_TAKES: Duration = 100;
 
-const TWINS: Twins = { ...FILE_ACTIONS, ...UNIT_ACTIONS, ...ORDERS };
+const TWINS: Twins = { ...FILE_ACTIONS, ...CERTIFICATE_ACTIONS, ...UNIT_ACTIONS, ...ORDERS };
 
 const parsed = remembering((name: string, configText: string) => {
   const facts = factsIn(name, { ...answersOf(new MemoryHost(name)), configText });
@@ -150,11 +153,17 @@ function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
     installed: read(INSTALLED),
     configText: read(CONFIG_FILE),
     trusted: read(TRUSTED),
-    certificate: read(CERTIFICATE),
+    certificate: read(KEY) && read(CERTIFICATE),
     authority: read(`${PKI}/ca.pem`),
     unfinished: read(UNFINISHED),
-    noteFiles: [HANDED_BACK, UNWATCHED, UNFINISHED_CONFIG + DATABASE]
-      .filter((path) => disk.has(path))
+    noteFiles: [
+      HANDED_BACK,
+      UNWATCHED,
+      PKI_STAGE,
+      REPLACED_AUTHORITIES,
+      UNFINISHED_CONFIG + DATABASE,
+    ]
+      .filter((path) => disk.has(path) || (path === PKI_STAGE && disk.list(path).length > 0))
       .join('\n'),
     rebootDue: read(REBOOT_DUE),
     units: [...running.keys()].toSorted().join('\n'),
@@ -167,18 +176,31 @@ async function act(world: MemoryCluster, action: Action): Promise<ShellResult> {
   const twin = TWINS[action.kind] as ((shell: MemoryShell, action: Action) => unknown) | undefined;
   if (twin === undefined || !('host' in action))
     throw new Error(`hosts in memory cannot do ${action.kind}`);
-  const shell = new MemoryShell(world, action.host);
+  const work = async (shell: MemoryShell) => {
+    await twin(shell, action);
+    return printed();
+  };
+  // The line of a reboot takes every failure of ssh for a success.
+  return await inShell(world, action.host, work, action.kind === 'reboot' ? printed() : undefined);
+}
+
+/** Logs in to a host, and works there. `ifLost`: the result if the connection fails. */
+export async function inShell(
+  world: MemoryCluster,
+  host: Host,
+  work: (shell: MemoryShell) => ShellResult | Promise<ShellResult>,
+  ifLost?: ShellResult,
+): Promise<ShellResult> {
+  const shell = new MemoryShell(world, host);
   await world.moments.sleep(LOGIN_TAKES);
   try {
     shell.reach();
-    await twin(shell, action);
+    const said = await work(shell);
     // The work may be done, and its answer lost.
     shell.reach();
-    return printed();
+    return said;
   } catch (error) {
-    // The line of a reboot takes every failure of ssh for a success.
-    if (error instanceof ConnectionLost)
-      return action.kind === 'reboot' ? printed() : failed(error.message);
+    if (error instanceof ConnectionLost) return ifLost ?? failed(error.message);
     if (error instanceof Failure) return failed(error.message, error.exitCode);
     throw error;
   }

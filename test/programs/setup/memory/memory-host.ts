@@ -11,7 +11,7 @@ import {
   type Devices,
   type Probe,
 } from '../../../../services/setup/src/own-host/watchdog-choice.ts';
-import { AUTHORITY, keyOf, letsVote } from './certificates.ts';
+import { keyOf, letsVote, signerOf } from './certificates.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { remembering } from './remembering.ts';
 
@@ -102,7 +102,8 @@ export class MemoryHost {
     const certificate = disk.read(CERTIFICATE);
     const hasKeys = certificate !== '' && disk.read(KEY) === keyOf(certificate);
     if (config === undefined || !hasKeys) return false;
-    if (disk.read(PROGRAM) === '' || disk.read(TRUSTED) !== AUTHORITY) return false;
+    if (disk.read(PROGRAM) === '' || !disk.read(TRUSTED).includes(signerOf(certificate)))
+      return false;
     const isListed = config.electors.some((one) => one.name === name);
     return daemon === 'runner' || (isListed && letsVote(name, certificate));
   }

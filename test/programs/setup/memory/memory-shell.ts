@@ -1,12 +1,23 @@
 // The connections of one action to hosts in memory. Each effect that goes through them is a moment of interruption.
 import type { Duration } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
+import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import type { Host } from '../../../../services/setup/src/hosts/shell-host.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
 import type { MemoryHost } from './memory-host.ts';
 
 /** How long `koi-admin --wait` waits here. */
 const WAIT_MAX: Duration = 10_000;
+
+/** Each throws a `Failure` if its line would fail. */
+export type Twins = {
+  readonly [Kind in Action['kind']]?: (
+    shell: MemoryShell,
+    action: Action & { kind: Kind },
+  ) => void | Promise<void>;
+};
+
+export type Archive = Readonly<Record<string, string>>;
 
 export class ConnectionLost extends Error {}
 
@@ -61,4 +72,18 @@ export class MemoryShell {
       this.reach();
     }
   }
+}
+
+export function sync(shell: MemoryShell): void {
+  shell.effect('sync', () => shell.machine.disk.sync());
+}
+
+export function putInPlace(shell: MemoryShell, path: string): void {
+  sync(shell);
+  shell.effect(`renaming ${path}.new`, () => shell.machine.disk.move(`${path}.new`, path));
+}
+
+export function unpack(shell: MemoryShell, archive: Archive): void {
+  for (const [path, text] of Object.entries(archive))
+    shell.effect(`writing ${path}`, () => shell.machine.disk.write(path, text));
 }

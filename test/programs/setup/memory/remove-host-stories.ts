@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'ava';
 import { prepare } from '../../../../services/setup/src/commands/remove-host.ts';
+import { issuedFile } from './certificate-actions.ts';
 import { requireMembers } from './host-invariants.ts';
 import { quietSession } from './interruptions.ts';
 import type { MemoryCluster } from './memory-cluster.ts';
@@ -16,6 +17,8 @@ function removing(name: string, options = {}) {
 function requireDismissed(world: MemoryCluster, name: string): void {
   const { disk, config } = world.host(name);
   assert(!disk.has(KEY) && config === undefined, `${name} still has its key or its koi.yaml`);
+  for (const host of world.hosts)
+    assert(!host.disk.has(issuedFile(name)), `${host.name} still has the entry of ${name}`);
 }
 
 test('remove-host: the master, which leads and has the CA', async (t) => {

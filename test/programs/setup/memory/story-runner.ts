@@ -6,9 +6,10 @@ import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { commandOn, type Prepare } from '../../../../services/setup/src/hosts/host-interpreter.ts';
 import type { StepOptions } from '../../../../services/setup/src/hosts/setup-steps.ts';
+import { AUTHORITY_FILES, issuedFile } from './certificate-actions.ts';
 import { AUTHORITY, certificateFor } from './certificates.ts';
 import { BOOTS_IN } from './daemon-actions.ts';
-import { AUTHORITY_FILES, clusterText, issuedFile } from './file-actions.ts';
+import { clusterText } from './file-actions.ts';
 import {
   authorityKept,
   dataKept,

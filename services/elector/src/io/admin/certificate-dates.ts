@@ -1,8 +1,13 @@
 // Collects the expiry dates of certificates, for the warnings of `koi-admin get-cluster`: this elector's own,
-// and those of connected hosts and administrators.
-import { formatIdentity, type Identity } from '@koi/lib/base/identity';
+// and those of connected hosts, and of the people who have connected.
+import { formatIdentity, type Identity, isPerson, readIdentity } from '@koi/lib/base/identity';
 import type { WallTime } from '@koi/lib/base/time';
-import { describeDays, describeExpiry, NOTICE } from '@koi/lib/tls/certificate-expiry';
+import {
+  describeDays,
+  describeExpiry,
+  noticeFor,
+  renewalForPerson,
+} from '@koi/lib/tls/certificate-expiry';
 import type { TlsReload } from '@koi/lib/tls/tls-reload';
 
 export type CertificateDates = ReturnType<typeof createCertificateDates>;
@@ -15,11 +20,25 @@ export function createCertificateDates(
   own: Pick<TlsReload, 'current'> | undefined,
   shown: () => ReadonlyMap<string, WallTime>,
 ) {
+  // People connect only for a moment. Without this memory, each of their calls would raise an alarm and end it again.
+  const people = new Map<string, WallTime>();
+  let material = own?.current;
+
   function all(): ReadonlyMap<string, WallTime> {
     if (own === undefined) return new Map();
+    // After a replacement of the CA, their certificates no longer matter.
+    if (material !== own.current) people.clear();
+    material = own.current;
+    const connected = shown();
+    for (const [text, end] of connected) {
+      const identity = readIdentity(text);
+      if (identity && isPerson([identity]))
+        people.set(text, Math.max(end, people.get(text) ?? end));
+    }
+    for (const [text, end] of people) if (end <= Date.now()) people.delete(text);
     const { identities, validTo } = own.current;
     const mine = identities.map((identity) => [formatIdentity(identity), validTo] as const);
-    return new Map([...shown(), ...mine]);
+    return new Map([...people, ...connected, ...mine]);
   }
 
   return {
@@ -36,11 +55,15 @@ export function createCertificateDates(
         const name = identity.split('/')[1] ?? identity;
         ends.set(name, Math.min(end, ends.get(name) ?? end));
       }
+      const identities = [...all().keys()].flatMap((text) => readIdentity(text) ?? []);
+      const isOfPerson = (name: string) => isPerson(identities.filter((one) => one.name === name));
       const soon = [...ends]
-        .filter(([, end]) => end - now <= NOTICE)
+        .filter(([name, end]) => end - now <= noticeFor(isOfPerson(name)))
         .sort(([, one], [, other]) => one - other)
         .map(([name, end]) => {
-          const fix = 'renew it with koi-setup renew-certificates';
+          const fix = isOfPerson(name)
+            ? renewalForPerson(name)
+            : 'renew it with koi-setup renew-certificates';
           const day = new Date(end).toISOString().slice(0, 10);
           if (end <= now) return `the certificate of ${name} expired on ${day}: ${fix}`;
           return `the certificate of ${name} expires in ${describeDays(end - now)}, on ${day}: ${fix}`;
