@@ -3,6 +3,7 @@ import { endianness } from 'node:os';
 
 /** The kernel's codes for the state of a socket. */
 export const ESTABLISHED = '01';
+export const TIME_WAIT = '06';
 export const LISTENS = '0A';
 
 export interface TcpSocket {
@@ -13,11 +14,15 @@ export interface TcpSocket {
   readonly remotePort: number;
   readonly state: string;
   readonly retransmissions: number;
+  /** The id of the user who has opened it. */
+  readonly user: number;
 }
 
 /** Parses one row of /proc/net/tcp or /proc/net/tcp6. */
 export function parseSocketRow(row: string): TcpSocket {
-  const [, local = '', remote = '', state = '', , , retransmissions = ''] = row.trim().split(/\s+/);
+  const [, local = '', remote = '', state = '', , , retransmissions = '', user] = row
+    .trim()
+    .split(/\s+/);
   const [address = '', port = ''] = local.split(':');
   const [remoteAddress = '', remotePort = ''] = remote.split(':');
   return {
@@ -27,6 +32,7 @@ export function parseSocketRow(row: string): TcpSocket {
     remotePort: Number.parseInt(remotePort, 16),
     state,
     retransmissions: Number.parseInt(retransmissions, 16),
+    user: Number(user),
   };
 }
 

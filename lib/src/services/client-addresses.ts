@@ -89,6 +89,19 @@ export function serverPortsOf(entries: Entries, address: ScriptSettings): readon
   return databases.map((one) => one?.variables['KOI_SET_PORT'] ?? '');
 }
 
+/** Returns the addresses that a group's DNS names have for `host`. */
+function publishedAddressesOf(entries: Entries, host: string): readonly string[] {
+  const names = settingsIn(entries).filter((one) => kindOf(one) === 'dns');
+  return names
+    .flatMap((one) => valuesOf(host, one?.variables['KOI_SET_ADDRESSES']))
+    .filter(isBindable);
+}
+
+/** Returns all addresses to which a group's services send the clients of `host`, whomever they are for. */
+export function groupAddressesOf(entries: Entries, host: string): readonly string[] {
+  return [...virtualAddressesOf(entries), ...publishedAddressesOf(entries, host)];
+}
+
 /**
  * Returns the virtual addresses that are meant for a group's databases. The addresses that a DNS name has for `host`
  * count too, but only if the name can be meant for nothing else.
@@ -97,7 +110,6 @@ export function clientAddressesOf(entries: Entries, host: string): readonly stri
   const all = settingsIn(entries);
   const agents = all.map(kindOf);
   const virtual = all.filter((one) => isForDatabases(purposeOf(one), agents));
-  const names = hasOnlyDatabases(agents) ? all.filter((one) => kindOf(one) === 'dns') : [];
-  const published = names.flatMap((one) => valuesOf(host, one?.variables['KOI_SET_ADDRESSES']));
-  return [...virtual.flatMap(virtualAddressesIn), ...published.filter(isBindable)];
+  const published = hasOnlyDatabases(agents) ? publishedAddressesOf(entries, host) : [];
+  return [...virtual.flatMap(virtualAddressesIn), ...published];
 }

@@ -3,7 +3,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest from 'ava';
 import { literal } from '../../../services/agent/src/mysql/server/session.ts';
 import type { Host } from '../../programs/agents/replicated-trial.ts';
-import { checkListening } from '../common/listening.ts';
+import { checkBoundNames, checkListening } from '../common/listening.ts';
 import { PASSWORD } from './mysql-files.ts';
 import type { MysqlTrial } from './mysql-trial.ts';
 import type { ServerKind } from './server-kind.ts';
@@ -36,6 +36,30 @@ export function testAccounts(kind: ServerKind): void {
   test('a server that is configured for 127.0.0.1 listens only where koi needs it', async (t) => {
     const { trial, b } = await settledTrial(t, kind);
     await checkListening(t, trial, b, 3306);
+  });
+
+  test('a server that is bound to a name starts, and listens only there', async (t) => {
+    const { trial, b } = await settledTrial(t, kind);
+    const bind = (list: string) => trial.configure(b, `bind-address = ${list}`);
+    await checkBoundNames(t, trial, b, 3306, (entry) => bind(`${entry},127.0.0.1`));
+    trial.run(b, 'stop');
+    bind('127.0.0.1');
+    t.is(trial.run(b, 'start').code, 0);
+  });
+
+  test('the accounts follow the addresses that a host reports, and stay while it reports none', async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, kind);
+    const usual = [a, b, c].map((host) => `${host}=${trial.network.addressOf(host)}`).join(' ');
+    const query = "select user from mysql.user where host = '192.0.2.102' order by user";
+    const untilUsers = (users: string, sources: string) =>
+      trial.untilSeen(`the second address has the users "${users}"`, () => {
+        trial.run(a, 'status', { KOI_MEMBER_SOURCES: sources });
+        return trial.sql(a, query) === users;
+      });
+    await untilUsers(`koi\nkoi-${b}`, `${usual} ${b}=192.0.2.102`);
+    trial.run(a, 'status');
+    t.true(new Set(trial.sql(a, query).split('\n')).isSupersetOf(new Set(['koi', `koi-${b}`])));
+    await untilUsers('', usual);
   });
 
   test("koi restores a standby's account after a new password, a lock and a revoked right", async (t) => {

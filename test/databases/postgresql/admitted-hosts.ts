@@ -54,13 +54,20 @@ test('the role koi connects only from members and peer-networks, whatever other 
   writeFileSync(file, before);
 });
 
-test('a member may connect from a second address', async (t) => {
+test('a member may connect from a second address only once it has reported that', async (t) => {
   const { trial, a, b } = await settledTrial(t);
   const { network } = trial;
   network.run(b, 'ip', 'address', 'add', '192.0.2.102/24', 'dev', 'eth0');
   network.run(b, 'ip', 'route', 'add', network.addressOf(a), 'dev', 'eth0', 'src', '192.0.2.102');
   t.false(admits(trial, a, b));
-  await trial.until('b is admitted', () => admits(trial, a, b), [a]);
+  const untilAdmits = (wanted: boolean, source: string) => {
+    trial.run(a, 'status', { KOI_MEMBER_SOURCES: `${b}=${source}` });
+    return trial.until(`b is admitted: ${wanted}`, () => admits(trial, a, b) === wanted, []);
+  };
+  await untilAdmits(true, '192.0.2.102');
+  trial.run(a, 'status');
+  t.true(admits(trial, a, b), 'a leader that passes no sources on takes nothing away');
+  await untilAdmits(false, network.addressOf(b));
   network.run(b, 'ip', 'address', 'del', '192.0.2.102/24', 'dev', 'eth0');
 });
 

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkListening } from '../common/listening.ts';
+import { checkBoundNames, checkListening } from '../common/listening.ts';
 import { network, test } from './networked-test.ts';
 import { ask, infoOf } from './redis-files.ts';
 import { RedisTrial } from './redis-trial.ts';
@@ -180,6 +180,13 @@ test('a server that is configured for loopback listens only where koi needs it',
   for (const host of ['a', 'b']) trial.files.configure(host, 'bind 127.0.0.1 -::1');
   await trial.beginBoth();
   await checkListening(t, trial, 'b', 6379);
+});
+
+test('a server that is bound to a name starts, and listens only there', async (t) => {
+  const trial = new RedisTrial(t);
+  await trial.beginBoth();
+  const bindTo = (entry: string) => trial.files.configure('b', `bind ${entry} 127.0.0.1`);
+  await checkBoundNames(t, trial, 'b', 6379, bindTo);
 });
 
 test('a master that is cut off stops confirming writes, but not one whose replica has ended', async (t) => {

@@ -71,10 +71,7 @@ export const POSTGRESQL_SETTINGS = v.object({
   delayedReplicas: v.optional(v.array(v.string()), []),
   delay: v.number(),
   acceptLoss: v.optional(v.number()),
-  mayLose: v.optional(
-    v.array(v.picklist(['unlogged-tables', 'logical-slots', 'asynchronous-commits'])),
-    [],
-  ),
+  mayLose: v.optional(v.array(v.picklist(['unlogged-tables', 'logical-slots', 'asynchronous-commits'])), []),
   differs: v.optional(v.array(v.string()), []),
   cluster: v.optional(v.string(), ''),
   programs: v.optional(v.string(), ''),

@@ -47,7 +47,7 @@ export function invocationIn(wire: WireInvocation, values: SettingValues): Invoc
     members: wire.members.map((member) => withSources(memberIn(member), wire.memberSources)),
     electors: wire.electors.map(memberIn),
     clientAddresses: wire.clientAddresses,
-    ...(wire.virtualAddresses.length > 0 && { virtualAddresses: wire.virtualAddresses }),
+    ...(wire.groupAddresses.length > 0 && { groupAddresses: wire.groupAddresses }),
     state: runnerState.fromWire(wire.state, 'state'),
     isPromoted: wire.promoted,
     epoch: Number(wire.epoch),

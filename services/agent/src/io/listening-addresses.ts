@@ -2,16 +2,16 @@
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { plainAddress } from '@koi/lib/base/host-addresses';
 import type { Member } from '../core/facts/invocation.ts';
 import { countNetworkAddresses } from '../core/rules/differences.ts';
 import { covers, type Sockets } from '../core/rules/listening.ts';
-import { plainAddress } from './needed-addresses.ts';
 import { addressesOnPort } from './tcp-table.ts';
 
-/** Returns the addresses of this host's sockets with this port. */
-export async function socketsAt(port: number): Promise<Sockets> {
+/** Returns the addresses of this host's sockets with this port. With `user`, only that user's listeners count. */
+export async function socketsAt(port: number, user?: number): Promise<Sockets> {
   const read = (name: string) => readFile(`/proc/net/${name}`, 'utf8').catch(unlessMissing);
-  return addressesOnPort((await Promise.all(['tcp', 'tcp6'].map(read))).join('\n'), port);
+  return addressesOnPort((await Promise.all(['tcp', 'tcp6'].map(read))).join('\n'), port, user);
 }
 
 /** Returns an empty table for a missing file, and rethrows other errors. A kernel without IPv6 has no table for it. */

@@ -1,11 +1,12 @@
 // Finds the addresses on which koi needs a server to listen, and lets the server bind those that its host lacks.
-import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
-import { isIPv6, SocketAddress } from 'node:net';
-import { hostname, networkInterfaces } from 'node:os';
+import { isIPv6 } from 'node:net';
+import { hostname } from 'node:os';
+import { isOfThisHost, plainAddress, sourceToward } from '@koi/lib/base/host-addresses';
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../core/facts/invocation.ts';
-import { isLocalOnly, type NeededAddresses } from '../core/rules/listening.ts';
+import { addedAddresses, isLocalOnly, type NeededAddresses } from '../core/rules/listening.ts';
+import { type BindList, bindListOf, resolveEntries } from './bind-list.ts';
 import type { Task } from './database.ts';
 import { textOf } from './owned-files.ts';
 import { within } from './waiting.ts';
@@ -13,26 +14,9 @@ import { within } from './waiting.ts';
 /** How long a start waits for the address of an elector that koi.yaml lists by name. */
 const LOOKUP_MAX: Duration = 1_000;
 
-/** Returns an IP address in its shortest form. An IPv4 client of an IPv6 socket gets its IPv4 address. */
-export function plainAddress(address: string): string {
-  if (!isIPv6(address)) return address;
-  return new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '');
-}
-
-/** Whether one of this host's interfaces has the address now. */
-export function isOfThisHost(address: string): boolean {
-  const all = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
-  return all.some((one) => one.address === plainAddress(address));
-}
-
-/** Returns the address from which this host would connect to another one. No packet is sent. */
-export async function sourceToward(host: string): Promise<string> {
-  const { address, family } = await within(LOOKUP_MAX, lookup(host));
-  await using socket = createSocket(family === 6 ? 'udp6' : 'udp4');
-  await new Promise<void>((resolve, reject) => {
-    socket.once('error', reject).once('connect', resolve).connect(9, address);
-  });
-  return socket.address().address;
+/** Returns the address from which this host would connect to another one, which may be given by its name. */
+export async function sourceTowardHost(host: string): Promise<string> {
+  return sourceToward((await within(LOOKUP_MAX, lookup(host))).address);
 }
 
 /**
@@ -45,7 +29,7 @@ async function ownAddresses({ host, members, electors }: Invocation): Promise<re
   // An elector without a route or an address does not connect this host to the cluster.
   const sources = isOfThisHost(listed)
     ? [listed]
-    : await Promise.all(electors.map(({ address }) => sourceToward(address).catch(() => '')));
+    : await Promise.all(electors.map(({ address }) => sourceTowardHost(address).catch(() => '')));
   const named = members.find(({ name }) => name === host)?.address ?? '';
   return [named, ...sources.filter((one) => !isLocalOnly([one]))].filter((one) => one !== '');
 }
@@ -77,10 +61,11 @@ export async function neededAddresses(invocation: Invocation): Promise<NeededAdd
  */
 export async function bindableAmong(
   addresses: readonly string[],
-  { clientAddresses }: Invocation,
+  { clientAddresses, groupAddresses = [] }: Invocation,
   task: Task,
 ): Promise<readonly string[]> {
-  const movable = clientAddresses.map(plainAddress);
+  const absent = groupAddresses.filter((one) => !isOfThisHost(one));
+  const movable = [...clientAddresses, ...absent].map(plainAddress);
   const refused: string[] = [];
   for (const address of addresses.filter((one) => movable.includes(plainAddress(one)))) {
     const family = isIPv6(address) ? 'ipv6' : 'ipv4';
@@ -93,4 +78,38 @@ export async function bindableAmong(
     refused.push(address);
   }
   return addresses.filter((address) => !refused.includes(address));
+}
+
+/** The addresses with which a server starts: its configured entries, and those that koi adds to them. */
+export interface StartAddresses extends BindList {
+  readonly added: readonly string[];
+  /** The configured addresses that move with the master, and that the kernel does not let a standby bind. */
+  readonly refused: readonly string[];
+}
+
+/**
+ * Returns the addresses for the start of MariaDB, MySQL or Redis, each of them once. `bindsAll`: the server binds all
+ * addresses of a name.
+ */
+export async function startAddresses(
+  configured: readonly string[],
+  bindsAll: boolean,
+  invocation: Invocation,
+  task: Task,
+): Promise<StartAddresses> {
+  // These come first, because lookups that hang keep later ones waiting.
+  const [entries, needed] = await Promise.all([
+    resolveEntries(configured),
+    neededAddresses(invocation),
+  ]);
+  const resolved = entries.flatMap(({ addresses }) => addresses);
+  const bindable = await bindableAmong(resolved, invocation, task);
+  for (const { text } of entries.filter(({ addresses }) => addresses.length === 0))
+    task.say(
+      `${text} in the server's configuration cannot be resolved, so the server listens on this host's address instead`,
+    );
+  const list = bindListOf(entries, { own: needed.own, bindsAll });
+  const refused = resolved.filter((one) => !bindable.includes(one));
+  const added = addedAddresses(configured, needed, list.addresses);
+  return { ...list, refused, added: await bindableAmong(added, invocation, task) };
 }

@@ -12,7 +12,8 @@ const TABLE = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->whe
    4: 010200C0:0016 030200C0:9C44 01 000000A1:00000000 01:00000030 00000004     0        0 5
   sl  local_address                         remote_address                        st tx_queue rx_queue tr tm->when
    0: ${ANY}010200C0:1538 ${ANY}040200C0:9C45 01 000000A1:00000000 01:00000030 0000000A   104        0 6
-   1: B80D0120000000000000000001000000:1538 ${'0'.repeat(32)}:0000 0A 00000000:00000000 00:00000000 00000000
+   1: B80D0120000000000000000001000000:1538 ${'0'.repeat(32)}:0000 0A 00000000:00000000 00:00000000 00000000 0
+   2: ${ANY}0A0200C0:1538 ${ANY}040200C0:9C46 06 00000000:00000000 03:00000030 00000000     0        0 0
 `;
 
 test('a lost packet, a full window and another server are no unanswered clients', (t) => {
@@ -22,4 +23,11 @@ test('a lost packet, a full window and another server are no unanswered clients'
 test('only a listening socket on the port has a bound address', (t) => {
   t.deepEqual(addressesOnPort(TABLE, 5432).bound, ['0.0.0.0', '2001:db8::1']);
   t.deepEqual(addressesOnPort(TABLE, 22).bound, []);
+});
+
+test("another user's listener is not the server's, and a client that has just left counts", (t) => {
+  t.deepEqual(addressesOnPort(TABLE, 5432, 104), {
+    bound: ['0.0.0.0'],
+    used: ['192.0.2.1', '192.0.2.10'],
+  });
 });

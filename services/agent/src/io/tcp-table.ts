@@ -1,13 +1,15 @@
 // Finds a server's sockets in the kernel's tables, /proc/net/tcp and tcp6.
+
+import { plainAddress } from '@koi/lib/base/host-addresses';
 import {
   ESTABLISHED,
   LISTENS,
   parseHexAddress,
   parseSocketRow,
   type TcpSocket,
+  TIME_WAIT,
 } from '@koi/lib/base/tcp-socket';
 import type { Sockets } from '../core/rules/listening.ts';
-import { plainAddress } from './needed-addresses.ts';
 
 /**
  * The number of retransmissions from which a client counts as unresponsive. One packet may get lost on any link. The
@@ -22,15 +24,19 @@ function socketsOn(table: string, port: number): readonly TcpSocket[] {
 
 /**
  * Returns the local addresses at which sockets listen on `port`, and those to which clients are connected. `table` has
- * the rows of /proc/net/tcp, tcp6 or both.
+ * the rows of /proc/net/tcp, tcp6 or both. With `user`, another user's listener does not count, such as a proxy's.
  */
-export function addressesOnPort(table: string, port: number): Sockets {
+export function addressesOnPort(table: string, port: number, user?: number): Sockets {
   const sockets = socketsOn(table, port);
-  const inState = (wanted: string) => {
-    const found = sockets.filter(({ state }) => state === wanted).map(({ address }) => address);
-    return [...new Set(found)].map((address) => plainAddress(parseHexAddress(address)));
+  const addressesOf = (fits: (socket: TcpSocket) => boolean) => {
+    const found = sockets.filter(fits).map(({ address }) => address);
+    return [...new Set([...new Set(found)].map((one) => plainAddress(parseHexAddress(one))))];
   };
-  return { bound: inState(LISTENS), used: inState(ESTABLISHED) };
+  return {
+    bound: addressesOf((one) => one.state === LISTENS && one.user === (user ?? one.user)),
+    // A client that connects for each request is rarely seen while it is connected.
+    used: addressesOf(({ state }) => state === ESTABLISHED || state === TIME_WAIT),
+  };
 }
 
 /** The ports of the clients of a server that have stopped acknowledging its packets. */

@@ -5,12 +5,13 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { isOfThisHost } from '@koi/lib/base/host-addresses';
 import type { Duration } from '@koi/lib/base/time';
 import type { ReleaseRequest } from '@koi/lib/services/server-release';
 import { refused } from '@koi/lib/terminal/command-failure';
 import * as v from 'valibot';
 import { BootFiles } from '../io/boot-files.ts';
-import { isOfThisHost, sourceToward } from '../io/needed-addresses.ts';
+import { sourceTowardHost } from '../io/needed-addresses.ts';
 import { within } from '../io/waiting.ts';
 import { bytesOf, type ReleasedFiles, withLastLine } from '../release/released-files.ts';
 import {
@@ -176,7 +177,7 @@ export class MysqlRelease implements ReleasedServer {
    */
   async follows(): Promise<StepResult> {
     const { port, password } = this.#settings;
-    const host = await sourceToward(this.#request.address);
+    const host = await sourceTowardHost(this.#request.address);
     const tls = { ssl: { rejectUnauthorized: false } };
     const open = (more = {}) =>
       within(

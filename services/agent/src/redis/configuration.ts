@@ -8,9 +8,6 @@ import {
 import { loginSettings, roleSettings } from './core/decided-settings.ts';
 import { NOBODY, type ServerSettings } from './core/snapshot.ts';
 
-/** The addresses in `bind` at which koi reaches the server over loopback. */
-const LOOPBACK = /^-?(\*|0\.0\.0\.0|127\.0\.0\.1|localhost)$/;
-
 export interface Configuration {
   /** The directives, with one character for each byte. */
   readonly lines: readonly ConfigurationLine[];
@@ -76,17 +73,14 @@ export function configuredAddresses(configuration: Configuration): readonly stri
 
 /**
  * Returns the configuration with which koi starts the server: an include of the host's file, followed by koi's own
- * settings. The text is never written to a file, since it contains the password. `added`: the addresses that koi needs.
+ * settings. The text is never written to a file, since it contains the password. `addresses`: the value of `bind`.
  */
 export function configurationText(
   settings: ServerSettings,
   writesAof: boolean,
-  added: readonly string[],
+  addresses: readonly string[],
 ): string {
   const configuration = configurationIn(settings.configuration);
-  // Redis 6.2 connects to its master from the first address.
-  const addresses = [...added, ...configuredAddresses(configuration)];
-  if (!addresses.some((address) => LOOPBACK.test(address))) addresses.push('127.0.0.1');
   const decided = [
     ['requirepass', settings.password] as const,
     ...loginSettings(settings),

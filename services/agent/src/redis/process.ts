@@ -6,14 +6,18 @@ import { open } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { addedAddresses } from '../core/rules/listening.ts';
+import { covers } from '../core/rules/listening.ts';
 import type { Task } from '../io/database.ts';
-import { bindableAmong, neededAddresses } from '../io/needed-addresses.ts';
+import { startAddresses } from '../io/needed-addresses.ts';
 import { signalQuietly } from '../io/server-processes.ts';
 import { limitedCommand, variablesOfUnit } from '../io/server-unit.ts';
 import { becomesTrue } from '../io/waiting.ts';
-import { configurationIn, configurationText, hasOwnLog } from './configuration.ts';
-import { addressesIn } from './core/differences.ts';
+import {
+  configurationIn,
+  configurationText,
+  configuredAddresses,
+  hasOwnLog,
+} from './configuration.ts';
 import { LEFT_OUT, QUOTING_LINE } from './core/public-texts.ts';
 import { lastWarnings } from './data-files.ts';
 import { hasEnded, type RedisInstance, statOf } from './instance.ts';
@@ -32,6 +36,26 @@ const LAUNCH = 'read -r _ && exec setpriv --no-new-privs -- "$0" -';
 const FILTERED_LAUNCH = `${LAUNCH} > >(exec sed -uE "$1")`;
 const FILTER = `\\%${QUOTING_LINE}%Ic ${LEFT_OUT}`;
 
+/** Returns the addresses for the server's `bind`: those that koi needs, and the configured ones. */
+async function bindOf(
+  { invocation }: RedisInstance,
+  written: readonly string[],
+  task: Task,
+): Promise<readonly string[]> {
+  const configured = written.map((one) => one.replace(/^-/, ''));
+  const { words, addresses, added } = await startAddresses(configured, false, invocation, task);
+  return [
+    // Redis 6.2 connects to its master from the first address. The hyphen lets the server start after a hand-back too,
+    // when the host may lack a virtual address.
+    ...added.map((one) => `-${one}`),
+    ...words.flatMap((all, index) =>
+      all.map((one) => (written[index]?.startsWith('-') ? `-${one}` : one)),
+    ),
+    // koi itself connects there.
+    ...(covers([...addresses, ...added], '127.0.0.1') ? [] : ['127.0.0.1']),
+  ];
+}
+
 /**
  * Starts Redis as a replica without a master, and records its process. Does not wait until it answers. A server that
  * still runs is killed first.
@@ -41,15 +65,11 @@ export async function startServer(
   writesAof: boolean,
   task: Task,
 ): Promise<void> {
-  const { run, settings, agent, invocation } = instance;
+  const { run, settings, agent } = instance;
   await stopServer(instance, 0, task);
   const configuration = configurationIn(settings.configuration);
-  const configured = addressesIn(configuration.get('bind'));
-  const added = addedAddresses(configured, await neededAddresses(invocation));
-  const bindable = await bindableAmong([...added, ...configured], invocation, task);
-  // The hyphen lets the server start after a hand-back too, when the host may lack a virtual address.
-  const optional = added.filter((one) => bindable.includes(one)).map((one) => `-${one}`);
-  const text = configurationText(settings, writesAof, optional);
+  const bind = await bindOf(instance, configuredAddresses(configuration), task);
+  const text = configurationText(settings, writesAof, bind);
   await using errors = await open(run.pathOf('errors'), 'w');
   task.signal.throwIfAborted();
   const words = hasOwnLog(configuration)

@@ -46,8 +46,8 @@ export interface Invocation {
   readonly electors: readonly Member[];
   /** The addresses at which the group's services send clients to its databases. */
   readonly clientAddresses: readonly string[];
-  /** All virtual addresses of the group, also those of an application. Absent: none. */
-  readonly virtualAddresses?: readonly string[];
+  /** All addresses to which the group's services send clients, also those of an application. Absent: none. */
+  readonly groupAddresses?: readonly string[];
   /** The state of the host, such as `master` or `stopped`. */
   readonly state: string;
   readonly isPromoted: boolean;

@@ -1,5 +1,6 @@
 // Decides on which addresses a database server listens: those of its own configuration, and the few that koi needs.
 import type { Instant } from '@koi/lib/base/time';
+import { LISTENING_CHECKS } from '@koi/lib/protocol/listening-checks';
 import { type Check, checkOf } from '../facts/check.ts';
 import { countNetworkAddresses, listed } from './differences.ts';
 
@@ -41,18 +42,19 @@ export function missesClients(
 
 /**
  * Returns the addresses that koi adds to the configured ones. Only a server that is local by its configuration gets the
- * clients' addresses: any other list is somebody's choice.
+ * clients' addresses: any other list is somebody's choice. `resolved`: the addresses that the configured ones stand for.
  */
 export function addedAddresses(
   configured: readonly string[],
   { own, forClients }: NeededAddresses,
+  resolved = configured,
 ): readonly string[] {
   const needed = new Set([...own, ...(isLocalOnly(configured) ? forClients : [])]);
-  return [...needed].filter((address) => !covers(configured, address));
+  return [...needed].filter((address) => !covers(resolved, address));
 }
 
 /** Whether a running server listens on all addresses, although its next start will open only a few. */
-export function isWiderThanNeeded(configured: readonly string[], { bound }: Sockets): boolean {
+function isWiderThanNeeded(configured: readonly string[], { bound }: Sockets): boolean {
   return isLocalOnly(configured) && (bound.includes('0.0.0.0') || bound.includes('::'));
 }
 
@@ -68,31 +70,78 @@ export function narrower(setting: string): string {
 export interface ListeningReport {
   readonly pending: readonly string[];
   readonly checks: readonly Check[];
+  /** Whether its next start will close an address. */
+  readonly isWider: boolean;
+}
+
+/** What decides the addresses of a server's next start. */
+export interface NextStart {
+  /** The name under which the server's configuration lists addresses. */
+  readonly setting: string;
+  readonly configured: readonly string[];
+  /** For each configured entry, the addresses that it stands for. */
+  readonly resolved: readonly (readonly string[])[];
+  /** For each configured name, those of its addresses that this host has. */
+  readonly named: readonly (readonly string[])[];
+  readonly needed: NeededAddresses;
+  /** All addresses to which the group's services send clients. */
+  readonly ofGroup: readonly string[];
+  /** The command that restarts the servers. */
+  readonly restart: string;
+}
+
+/** Returns the checks of a server that still listens at `spare`, and has had clients at `used`. */
+function closingChecks(
+  { setting, restart, ofGroup }: NextStart,
+  spare: readonly string[],
+  used: readonly string[],
+  now: Instant,
+): readonly Check[] {
+  const listing = `list it in ${setting} on each host, together with localhost and any virtual address`;
+  const keeping = (addresses: readonly string[]) =>
+    addresses.every((one) => ofGroup.includes(one))
+      ? `set for-databases: true in its virtual-ip service, or ${listing}`
+      : listing;
+  const clients =
+    `clients have connected to ${listed(used, 3)}, where the server will no longer listen after its next restart ` +
+    `or reboot. To keep that address, ${keeping(used)}`;
+  const open =
+    `the server listens on ${listed(spare, 3)}, which is not meant for the databases, until its next restart. ` +
+    `If its clients need that address, ${keeping(spare)}. Otherwise run ${restart} to close it`;
+  return [
+    ...(used.length > 0 ? [checkOf(LISTENING_CHECKS.clients, 'warning', clients, now)] : []),
+    ...(spare.length > 0 ? [checkOf(LISTENING_CHECKS.open, 'warning', open, now)] : []),
+  ];
 }
 
 /**
- * Compares a running server's sockets with the addresses that it should have, and warns of the clients that its next
- * start would lock out. `setting` is the name under which the server's configuration lists addresses.
+ * Compares a running server's sockets with the addresses that it should have. Warns of an application's address on which
+ * it listens, and of the clients that its next start would lock out.
  */
-export function judgeListening(
-  setting: string,
-  configured: readonly string[],
-  needed: NeededAddresses,
-  sockets: Sockets,
-  now: Instant,
-): ListeningReport {
+export function judgeListening(next: NextStart, sockets: Sockets, now: Instant): ListeningReport {
+  const { setting, configured, needed } = next;
+  const { bound } = sockets;
   // The server has only just started, or has ended.
-  if (sockets.bound.length === 0) return { pending: [], checks: [] };
-  const added = addedAddresses(configured, needed);
-  const isWider = isWiderThanNeeded(configured, sockets);
-  const lacks = added.some((one) => !isLocalOnly([one]) && !covers(sockets.bound, one));
-  const closing = sockets.used.filter((one) => !isLocalOnly([one]) && !added.includes(one));
-  const warning =
-    `clients are connected to ${listed(closing, 3)}, where the server will no longer listen after its next restart. ` +
-    `To keep that address, list it in ${setting}, together with localhost and any virtual address`;
+  if (bound.length === 0) return { pending: [], checks: [], isWider: false };
+  const resolved = next.resolved.flat();
+  const added = addedAddresses(configured, needed, resolved);
+  const isMissing = (one: string) => !isLocalOnly([one]) && !covers(bound, one);
+  const lacks =
+    [...added, ...next.named.flat().filter((one) => needed.own.includes(one))].some(isMissing) ||
+    next.named.some((all) => all.length > 0 && all.every(isMissing));
+  const hasWildcard = isWiderThanNeeded(configured, sockets);
+  // A name without an answer may stand for any address.
+  const isCertain = next.resolved.every((all) => all.length > 0);
+  const closes = (one: string) =>
+    isCertain && !isLocalOnly([one]) && !covers([...resolved, ...added], one);
+  const spare = next.ofGroup.filter(
+    (one) => closes(one) && (hasWildcard ? covers(bound, one) : bound.includes(one)),
+  );
+  const used = sockets.used.filter((one) => (hasWildcard ? closes(one) : spare.includes(one)));
+  const isWider = hasWildcard || spare.length > 0;
   return {
     pending: lacks ? [setting] : isWider ? [narrower(setting)] : [],
-    checks:
-      isWider && closing.length > 0 ? [checkOf('keeps-clients', 'warning', warning, now)] : [],
+    checks: closingChecks(next, spare, used, now),
+    isWider,
   };
 }

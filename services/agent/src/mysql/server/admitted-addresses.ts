@@ -1,56 +1,51 @@
 // The addresses from which koi's accounts may log in. MariaDB and MySQL need an account for each of them.
 import { isIP } from 'node:net';
+import { plainAddress } from '@koi/lib/base/host-addresses';
 import type { Invocation, Member } from '../../core/facts/invocation.ts';
-import { plainAddress } from '../../io/needed-addresses.ts';
-import { neighboursOf } from '../../io/neighbours.ts';
 import type { Settings } from './settings.ts';
 
 interface Orders {
-  readonly invocation: Invocation;
-  readonly settings: Settings;
+  readonly invocation: Pick<Invocation, 'members' | 'electors'>;
+  readonly settings: Pick<Settings, 'peerAddresses'>;
 }
 
 export class AdmittedAddresses {
   readonly #instance: Orders;
-  /** By the member's name and address: its other addresses. They are kept, since the kernel soon forgets them. */
-  readonly #aliases = new Map<string, Set<string>>();
+  /** The hosts of the user koi's accounts, as they were last read from the server. */
+  present: readonly string[] = [];
 
   constructor(instance: Orders) {
     this.#instance = instance;
   }
 
-  /** Looks for further addresses from which the hosts connect. */
-  async refresh(): Promise<void> {
-    const { members } = this.#instance.invocation;
-    for (const { name, address } of await neighboursOf(members)) {
-      const member = members.find((one) => one.name === name);
-      if (member) this.#aliasesOf(member).add(address);
-    }
-  }
-
-  /** Whether the list for a host, or for all hosts, is complete. After a boot or an election it may not be. */
+  /** Whether koi knows the address of a host, or of all hosts. After a boot or an election it may not. */
   areKnown(host?: string): boolean {
-    const members = this.#named(this.#instance.invocation.members, host);
+    const members = this.#named(host);
     return members.length > 0 && members.every(({ address }) => address !== '');
   }
 
   /** Returns the addresses of a host, or of all hosts, together with those in the setting `peer-addresses`. */
   of(host?: string): readonly string[] {
     const { invocation, settings } = this.#instance;
-    const members = this.#named(invocation.members, host);
-    const all = [
-      ...[...members, ...this.#named(invocation.electors, host)].map(({ address }) => address),
-      ...members.flatMap((member) => [...this.#aliasesOf(member)]),
-      ...settings.peerAddresses,
-    ];
+    const { members, electors } = invocation;
+    const named = this.#named(host);
+    // An elector that is no member is a witness, which has no server.
+    const listed = electors.filter(({ name }) =>
+      members.length === 0 ? name === (host ?? name) : named.some((one) => one.name === name),
+    );
+    // A host that has not reported its sources may be using any admitted address that is not another host's.
+    const isSilent = named.some(({ address, sources }) => address !== '' && sources === undefined);
+    const taken = addressesOf([...members, ...electors]);
+    const unclaimed = isSilent ? this.present.filter((one) => !taken.includes(one)) : [];
+    const all = [...addressesOf([...named, ...listed]), ...unclaimed, ...settings.peerAddresses];
     return [...new Set(all.filter((one) => isIP(one) !== 0).map(plainAddress))];
   }
 
-  #named(all: readonly Member[], host: string | undefined): readonly Member[] {
-    return all.filter(({ name }) => name === (host ?? name));
+  #named(host: string | undefined): readonly Member[] {
+    return this.#instance.invocation.members.filter(({ name }) => name === (host ?? name));
   }
+}
 
-  #aliasesOf({ name, address }: Member): Set<string> {
-    return this.#aliases.getOrInsert(`${name} ${address}`, new Set());
-  }
+function addressesOf(hosts: readonly Member[]): readonly string[] {
+  return hosts.flatMap(({ address, sources = [] }) => [address, ...sources]).map(plainAddress);
 }

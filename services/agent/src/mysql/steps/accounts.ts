@@ -175,6 +175,7 @@ async function accountStates(
   const query = `select * from ${dialect.accountTable} where user = 'koi' and host = 'localhost' or ${PEER_ACCOUNTS}
     or ${standbyAccountCondition(dialect, reservedUsers(invocation))} or ${LOCKS_OUT}`;
   const rows = await (await kept.get()).rows(query, v.looseObject({ User: Text, Host: Text }));
+  instance.admitted.present = rows.filter((row) => row.User === 'koi').map((row) => row.Host);
   return rows.map((row) => ({
     user: row.User,
     host: row.Host,
@@ -209,7 +210,6 @@ export async function noteAccounts(
  * and no anonymous account locks koi out.
  */
 export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean> {
-  await instance.admitted.refresh();
   const states = await accountStates(instance);
   const wanted = wantedInPlaceOf(instance, states);
   const isAsSet = (state: AccountState) =>
@@ -223,7 +223,6 @@ export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean
  */
 export async function setAccounts(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
-  await instance.admitted.refresh();
   await server.withAccounts(async () => {
     const present = await accountStates(instance, instance.stepSession);
     const wanted = wantedInPlaceOf(instance, present);

@@ -5,10 +5,10 @@ import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { plainAddress } from '@koi/lib/base/host-addresses';
 import { copyAdvice, rebuildCommand } from '../../core/rules/copy-advice.ts';
-import { addedAddresses } from '../../core/rules/listening.ts';
 import type { Task } from '../../io/database.ts';
-import { bindableAmong, neededAddresses } from '../../io/needed-addresses.ts';
+import { startAddresses } from '../../io/needed-addresses.ts';
 import { textOf, writeSynced } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
@@ -22,6 +22,7 @@ import {
   type ServerOption,
 } from '../core/server-options.ts';
 import { addressesIn } from '../server/bind-addresses.ts';
+import { MYSQL } from '../server/dialect.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
 import { earlierLogNames } from '../server/kept-log-name.ts';
 import { defaultsFileArguments, optionsOf } from '../server/places.ts';
@@ -45,12 +46,19 @@ async function bindAddress(
   task: Task,
 ): Promise<string> {
   const configured = addressesIn(places.bind, dialect);
-  const added = addedAddresses(configured, await neededAddresses(invocation));
-  // These servers do not start if they cannot bind an address, and a list must not name one twice.
-  const own = configured.map((one) =>
-    one === 'localhost' && added.length > 0 ? '127.0.0.1' : one,
+  const { words, added, refused } = await startAddresses(
+    configured,
+    dialect !== MYSQL,
+    invocation,
+    task,
   );
-  return (await bindableAmong([...new Set([...own, ...added])], invocation, task)).join();
+  // In a list, localhost has always meant IPv4 alone, and the clients' accounts may depend on that.
+  const own = words
+    .flat()
+    .map((one) => (one === 'localhost' && added.length > 0 ? '127.0.0.1' : one));
+  return (
+    [...own.filter((one) => !refused.includes(plainAddress(one))), ...added].join() || '127.0.0.1'
+  );
 }
 
 /** Returns the options with which koi starts a read-only server. The command line overrides all configuration files. */
@@ -199,7 +207,6 @@ export async function launchServer(
   refuseUnloggedWrites(instance);
   refuseUnclearLog(instance, configured);
   await server.beforeStart(options, task);
-  await instance.admitted.refresh();
   const accounts = accountsAtStart(instance);
   await writeInitFile(instance, accounts);
   await removeTrace(instance);

@@ -50,8 +50,8 @@ export function refusesStandbys(text: string): boolean {
 
 /**
  * Returns the lines that koi wants at the top of pg_hba.conf: they admit the role koi from the cluster's hosts and
- * networks, and reject it elsewhere. `text` is the present file, whose lines stay for hosts that have not left or
- * moved.
+ * networks, and reject it elsewhere. `text` is the present file, whose lines stay for hosts that have not
+ * reported their addresses.
  */
 export function ownRules(
   text: string,
@@ -59,16 +59,23 @@ export function ownRules(
 ): readonly string[] {
   const rule = (network: string, note: string) =>
     `${requiresTls ? 'hostssl' : 'host'} all,replication koi ${network} scram-sha-256 # koi: ${note}`;
-  const present = [...members, ...aliases].flatMap(({ name, address }) => {
+  const sources = members.flatMap(({ name, sources = [] }) =>
+    sources.map((address) => ({ name, address })),
+  );
+  const present = [...members, ...sources, ...aliases].flatMap(({ name, address }) => {
     const member = members.find((one) => one.name === name);
     if (member === undefined || !ADDRESS.test(address)) return [];
     return [rule(`${address}/${address.includes(':') ? 128 : 32}`, `${name}=${member.address}`)];
   });
-  // A line stays until its host has left or has another address. After a boot or an election, koi may know neither yet.
+  // A line stays until its host has left, has another address, or has reported its sources. After a boot or an election,
+  // koi may know none of that yet.
   const kept = linesOf(text).flatMap((line) => {
     const [, network = '', note = ''] = OWN_RULE.exec(line) ?? [];
     const [name, address] = note.split('=');
-    const stays = members.some((one) => one.name === name && [address, ''].includes(one.address));
+    const stays = members.some(
+      (one) =>
+        one.name === name && one.sources === undefined && [address, ''].includes(one.address),
+    );
     return address !== undefined && (stays || members.length === 0) ? [rule(network, note)] : [];
   });
   return [

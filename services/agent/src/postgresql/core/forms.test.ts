@@ -206,6 +206,15 @@ test("a host's rule is removed when it has left, but not while koi knows no host
   t.notRegex(ownRules(text, { ...ADMISSION, members }).join(), /192\.0\.2\.1/);
 });
 
+test("a host's further rules are for the sources that it reports, and stay while it reports none", (t) => {
+  const after = (text: string, sources?: readonly string[]) =>
+    ownRules(text, { ...ADMISSION, members: [{ name: 'a', address: '192.0.2.1', sources }] });
+  const earlier = after('', ['192.0.2.99']);
+  t.deepEqual(after(withOwnRules('', earlier)), earlier);
+  const rules = after(withOwnRules('', earlier), ['192.0.2.101']).join();
+  t.deepEqual(rules.match(/[\d.]+(?=\/32)/g), ['192.0.2.1', '192.0.2.101']);
+});
+
 test('synchronous_standby_names is empty only if commits wait for nobody', (t) => {
   t.is(standbyNamesText({ needed: 0, hosts: [] }), '');
   t.is(standbyNamesText({ needed: 1, hosts: ['b', 'c'] }), 'ANY 1 ("b", "c")');

@@ -6,7 +6,6 @@ import * as v from 'valibot';
 import type { Member } from '../../core/facts/invocation.ts';
 import type { Task } from '../../io/database.ts';
 import { readMark } from '../../io/mark-file.ts';
-import { neighboursOf } from '../../io/neighbours.ts';
 import { mayAccess, replaceDurably, textOf, writeSynced } from '../../io/owned-files.ts';
 import { hasOpenRule, networksIn, ownRules, withOwnRules } from '../core/access-rules.ts';
 import type { Instance } from '../server/instance.ts';
@@ -29,16 +28,16 @@ interface Rewrite {
  * Returns the present text of pg_hba.conf and the text with koi's lines updated, without writing it. Undefined if the
  * file is as it should be, or does not exist yet. `connected`: further addresses of standbys to admit.
  */
-export async function dueRewrite(
+export function dueRewrite(
   instance: Instance,
   connected: readonly Member[] = [],
-): Promise<Rewrite | undefined> {
+): Rewrite | undefined {
   const { places, settings, invocation } = instance;
   const before = textOf(places.rules, 'latin1');
   if (before === undefined) return undefined;
   const rules = ownRules(before, {
     members: invocation.members,
-    aliases: [...invocation.electors, ...(await neighboursOf(invocation.members)), ...connected],
+    aliases: [...invocation.electors, ...connected],
     networks: settings.peerNetworks,
     requiresTls: settings.tls !== 'prefer',
     isChangedByHand: readMark(places.data, false).role === 'by-hand',
@@ -107,7 +106,7 @@ export async function admitPeers(instance: Instance, task: Task, isPrimary = fal
   const connected = hasOpenRule(textOf(file, 'latin1') ?? '')
     ? await connectedStandbys(instance, isPrimary)
     : [];
-  const due = connected && (await dueRewrite(instance, connected));
+  const due = connected && dueRewrite(instance, connected);
   task.signal.throwIfAborted();
   if (due === undefined || !(await rewrite(file, due, task))) return;
   task.say(`${file} now admits the role koi from: ${networksIn(due.rules).join(' ')}`);

@@ -53,6 +53,21 @@ test('READY: a new service serves nobody yet, or a standby could promote it, or 
   t.deepEqual(blocked(ready({}, { r: FIRST_PRIMARY, s: { differs: ['database'] } })), []);
 });
 
+test("a standby that has closed an address is in the way only if the master's database has clients there", (t) => {
+  const warning = (...names: readonly string[]): Partial<Report> => {
+    const checks = names.map((name) => ({ name, result: 'warning', text: 'the remedy' }) as const);
+    return { services: [serviceReportOf('db', { checks })], sources: ['192.0.2.1'] };
+  };
+  const used = { ...HOLDING, ...warning('keeps-clients', 'stays-private') };
+  const unused = { ...HOLDING, ...warning('stays-private') };
+  t.deepEqual(blocked(ready({}, { r: used, s: warning() })), [
+    'db on s may turn clients away, because it has been restarted already. On r, the remedy',
+  ]);
+  t.deepEqual(blocked(ready({}, { r: used, s: warning('stays-private') })), []);
+  t.deepEqual(blocked(ready({}, { r: used, s: { ...warning(), sources: undefined } })), []);
+  t.deepEqual(blocked(ready({}, { r: unused, s: warning() })), []);
+});
+
 const BLOCKED: readonly {
   readonly title: string;
   readonly charter?: Partial<Charter>;

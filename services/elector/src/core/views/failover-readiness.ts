@@ -34,6 +34,7 @@ import {
 } from '../facts/reason.ts';
 import type { ClusterView, ElectorView } from '../facts/view.ts';
 import { mayHold } from '../mastership/assignments.ts';
+import { closedAddressReason } from './closed-addresses.ts';
 import { linkReasons } from './failover-links.ts';
 import { electorReasons } from './failover-majority.ts';
 import { failedCheckOn, mainCauseAmong, unelectable } from './host-causes.ts';
@@ -310,7 +311,7 @@ function doubtAbout(name: string, input: ReadinessInput): Reason | undefined {
     );
   if (rejectionOf(name, input) !== undefined) return undefined;
   const text = listenerFailureOf(name, input);
-  if (text === undefined) return undefined;
+  if (text === undefined) return closedAddressReason(name, input);
   const remedy = `fix http.listen in koi.yaml on ${name}`;
   const cause = `load balancers get no answer from ${name}`;
   return reasonFrom(

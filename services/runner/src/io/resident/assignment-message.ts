@@ -54,7 +54,7 @@ export async function assignmentOf(
     service: text('KOI_SERVICE'),
     group: text('KOI_GROUP'),
     clientAddresses: words('KOI_CLIENT_ADDRESSES'),
-    virtualAddresses: words('KOI_VIRTUAL_ADDRESSES'),
+    groupAddresses: words('KOI_GROUP_ADDRESSES'),
     settings: settingMessages(settings, variables),
     password,
     state: runnerState.fromWord(text('KOI_STATE'), 'KOI_STATE'),

@@ -8,8 +8,8 @@ import { electorHosts } from '@koi/lib/config/config-address';
 import { canStart, SCRIPT_PATH } from '@koi/lib/config/script-check';
 import {
   clientAddressesOf,
+  groupAddressesOf,
   serverPortsOf,
-  virtualAddressesOf,
 } from '@koi/lib/services/client-addresses';
 import { isUnchanged } from '@koi/lib/services/script-fingerprint';
 import type { ServicePlace } from '@koi/lib/services/service-description';
@@ -98,7 +98,7 @@ export class ScriptPlans {
     this.#entries = entries;
     this.#addresses = {
       ...listVariable('KOI_CLIENT_ADDRESSES', clientAddressesOf(entries, this.#node)),
-      ...listVariable('KOI_VIRTUAL_ADDRESSES', virtualAddressesOf(entries)),
+      ...listVariable('KOI_GROUP_ADDRESSES', groupAddressesOf(entries, this.#node)),
     };
     return { added, absent };
   }
