@@ -31,7 +31,9 @@ class Site {
   /** Boots the hosts, and puts the database under koi. `password`: the one that the wiki has on b. */
   static async open(t: ExecutionContext, password = 'right'): Promise<Site> {
     t.timeout(900_000);
-    const packages = ['--no-install-recommends', 'mariadb-server', 'mariadb-backup', 'rsync'];
+    const packages = '--no-install-recommends mariadb-server mariadb-backup openssl rsync'.split(
+      ' ',
+    );
     const desk = await Workstation.open(trialPackage(), ['a', 'b', 'c'], packages, 'trixie');
     t.teardown(() => desk.guests.close());
     await desk.host('a').type(`${installLine('right')}\n${FILL}`);
@@ -95,31 +97,23 @@ class Site {
   }
 }
 
-here('with all steps, the wiki stays on a, and its database stays private', async (t) => {
-  const site = await Site.open(t);
-  t.regex(await site.add(ADDRESS), /^READY/m);
-  await site.add(FILES);
-  t.regex(await site.add(UNITS, true), /^READY/m);
-  await site.assertPrivate();
-  await site.promote('b');
-  await site.assertPrivate();
-});
-
 here(
-  'without files and for-databases too, and the only right file is never replaced',
+  'with all steps, the wiki stays on a, and its only right file is never replaced',
   async (t) => {
     const site = await Site.open(t);
-    const [a, c] = [site.desk.host('a'), site.desk.host('c')];
-    t.regex(await site.add(ADDRESS.replace(' for-databases=false', '')), /a web server runs on a/);
-    await site.add(UNITS, true);
+    t.regex(await site.add(ADDRESS), /^READY/m);
+    await site.add(FILES);
+    t.regex(await site.add(UNITS, true), /^READY/m);
     await site.assertPrivate();
 
+    const [a, c] = [site.desk.host('a'), site.desk.host('c')];
     await a.type(`echo '# only on a' >>${PASSWORD_FILE} && koi-admin reconfigure --all`);
     await c.untilSucceeds(
       `koi-admin get-cluster --check | grep -q 'READY.*${PASSWORD_FILE}'`,
       1_000,
     );
     await site.promote('b');
+    await site.assertPrivate();
     t.regex((await site.attempt(COPY)).err, /on b differed from a when b took over/);
     await c.untilSucceeds(
       "koi-admin get-cluster --check | grep -q 'READY.*may be the wrong'",
@@ -140,19 +134,18 @@ here(
   },
 );
 
-here(
-  'without an address, and after an early switchover, the wiki keeps running on a',
-  async (t) => {
-    const site = await Site.open(t, 'unknown');
-    const a = site.desk.host('a');
-    const server = await a.property('apache2', 'MainPID');
-    await site.promote('b');
-    const { err } = await site.attempt(`${UNITS} --timeout 20s`);
-    t.regex(err, /still runs on a.*koi-admin promote a --wait/);
-    t.is(await a.property('apache2', 'MainPID'), server);
-    await site.promote('a');
-    await site.add(UNITS, true);
-    await site.type(COPY);
-    t.is(await site.desk.untilReady(), 'a');
-  },
-);
+here('without files and for-databases it stays too, even after an early switchover', async (t) => {
+  const site = await Site.open(t, 'unknown');
+  t.regex(await site.add(ADDRESS.replace(' for-databases=false', '')), /a web server runs on a/);
+  const a = site.desk.host('a');
+  const server = await a.property('apache2', 'MainPID');
+  await site.promote('b');
+  const { err } = await site.attempt(`${UNITS} --timeout 20s`);
+  t.regex(err, /still runs on a.*koi-admin promote a --wait/);
+  t.is(await a.property('apache2', 'MainPID'), server);
+  await site.promote('a');
+  await site.add(UNITS, true);
+  await site.type(COPY);
+  t.is(await site.desk.untilReady(), 'a');
+  await site.assertPrivate();
+});

@@ -42,6 +42,8 @@ async function writeFiles(): Promise<void> {
     const write = `printf '%s\\n' ${lines.map(quotePath).join(' ')} >${path}`;
     await desk.type(`umask 002 && mkdir -p $(dirname ${path}) && ${write}`);
   }
+  // This test's client uses the address for the database.
+  await desk.type("echo 'for-databases: true' >>shop/services/60-address/koi-service.yaml");
 }
 
 /** The cluster matches the directory and is READY, and both servers have each confirmed row. */

@@ -201,7 +201,9 @@ here("the primary's settings and rules reach the standby", async (t) => {
 here('clients that know one address only come to the primary as well', async (t) => {
   t.timeout(600_000);
   const { guests } = desk;
-  await desk.typeLines(new MarkedPage('guides/applications.md').lines('address'));
+  const said = await desk.typeLines(new MarkedPage('guides/applications.md').lines('address'));
+  t.regex(said.join(''), /To finish, run `koi-admin restart`/);
+  await desk.host('a').type('koi-admin restart');
   const proxy = recommendedProxy('sql').replace(
     /server ([abc]) \1:/g,
     'server $1.acme.test $1.acme.test:',

@@ -56,6 +56,9 @@ export function registerAddService(program: KoiCommand): void {
     )
     .addOptions(STEPS)
     .details(`
+The command never moves existing services. The first service of a group makes
+the host on which it runs the master, and later ones start on that master.
+
 For a database, koi finds the host that has the data, installs missing
 packages, and generates a password. It checks every host before it starts the
 service anywhere. The server with the data then restarts once, and the other

@@ -169,11 +169,10 @@ export function groupOf(cluster: Cluster, name: string) {
 /** Returns the names of the services that a change of the group's master would move. */
 function residentsOf(cluster: Cluster, draft: Draft): readonly string[] {
   const { master = '', runners = [] } = groupOf(cluster, draft.group) ?? {};
-  const all = runners.flatMap(({ name: host, services }) =>
-    services.filter(({ name, onProbation }) =>
-      name === draft.name ? host === master && !onProbation : host === (master || host),
-    ),
-  );
+  const all = runners
+    .filter(({ name }) => master === '' || name === master)
+    .flatMap(({ services }) => services)
+    .filter(({ name, onProbation }) => name !== draft.name || !onProbation);
   return [...new Set(all.map(({ name }) => name))];
 }
 

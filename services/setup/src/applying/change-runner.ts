@@ -31,6 +31,7 @@ import type { WantedHost } from './cluster-file.ts';
 import type { Description } from './description.ts';
 import { lacksPackage } from './host-plan.ts';
 import type { Goal, Inspection, PlanOptions } from './inspection.ts';
+import { requireUnitsOnMasters } from './live-units.ts';
 import type { Change } from './plan.ts';
 import { awaitingRestart } from './restart-plan.ts';
 import { restartsFor, settingsFor } from './settings-plan.ts';
@@ -254,6 +255,8 @@ async function runCommand(change: Change, context: Context): Promise<unknown> {
     case 'copy-services': {
       const { changed, spared, removed } = change;
       const before = await presentView(context);
+      const copied = description.services.filter((one) => changed.includes(one.name));
+      await requireUnitsOnMasters(executor, copied, context.hosts, before);
       const tree = withoutServices(description.tree, spared);
       await copyTree(executor, session, description.origin, tree, {
         ...reachOf(context),

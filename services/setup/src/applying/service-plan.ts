@@ -74,10 +74,8 @@ function isAddition({ name, path, text }: WantedService, holders: readonly Holde
   );
 }
 
-/** Returns the most that clients can notice when a service is added. Its first host may have to become master. */
-function effectOfAdding({ agent, group }: Service, earlier: readonly Service[]): Effect {
-  if (!hasRole(agent, 'database', 'application', 'address', 'files')) return 'nothing';
-  if (earlier.some((one) => one.group === group)) return 'switchover';
+/** Returns the most that clients can notice when a service is added. */
+function effectOfAdding({ agent }: Service): Effect {
   return hasRole(agent, 'database', 'application') ? 'restart' : 'nothing';
 }
 
@@ -158,7 +156,7 @@ function planAdditions({ holders, live, additions, changed }: Comparison, wishes
         `adds ${namesOf(batch)} on ${namesOf(hosts)}`,
         hosts.map(({ name }) => name),
         {
-          effect: worstOf(fresh.map((one) => effectOfAdding(one, earlier))),
+          effect: worstOf(fresh.map(effectOfAdding)),
           files: diffsOf(hosts, names, (file) => !service || isSettings(file)),
         },
       ),

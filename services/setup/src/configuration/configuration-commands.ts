@@ -14,7 +14,8 @@ export function registerCopyConfig(program: KoiCommand): void {
     .option('--yes', 'do not ask for confirmation')
     .addOptions(STEPS)
     .details(`
-The command shows the differences, and asks you to confirm.
+The command shows the differences, and asks you to confirm. It copies only from
+a master that has passed its checks, and has not taken over with other files.
 
 For a database or PgBouncer, each host keeps its own addresses, paths and
 certificates, and anything listed in the service's \`differs\` setting. The files
