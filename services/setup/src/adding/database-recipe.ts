@@ -280,7 +280,7 @@ function clientsOf(
     kind.sharesPassword && `The password is in ${textIn(settings, 'password-file')} on each host.`,
     !kind.findsPrimary &&
       virtual === undefined &&
-      `To add an ADDRESS that follows the primary, run \`koi-setup ${addition}\`.`,
+      `If clients on other machines need an ADDRESS for this database, run \`koi-setup ${addition}\`.`,
     ...restartAdvice([...edits, ...(isCopied ? [`Do the same on ${namesOf(copies)}`] : [])], draft),
     'Cron jobs and timers do not move with the primary. Install them on every host, ' +
       `in the form \`koi-admin is-master${groupOption(group)} && COMMAND\`.`,
