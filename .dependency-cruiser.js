@@ -145,6 +145,7 @@ const PURE_FILES = [
   'protocol/in-sync-set',
   'protocol/leftover',
   'protocol/link-fault',
+  'protocol/listening-checks',
   'protocol/outage-warning',
   'protocol/report',
   'protocol/reported-agent',

@@ -4,7 +4,7 @@ import type { Host, ReplicatedTrial, ServerFiles } from '../../programs/agents/r
 
 const VIRTUAL_ADDRESS = '203.0.113.10';
 
-/** Returns the addresses at which a host listens on a port, except the loopback addresses that not every machine has. */
+/** Returns the addresses at which a host listens on a port, except loopback addresses that not every machine has. */
 function addressesOn(trial: ReplicatedTrial<ServerFiles>, host: Host, port: number) {
   const table = trial.network.run(host, 'ss', '-Hltn', `sport = :${port}`);
   const all = [...table.matchAll(/ (\S+):\d+ /g)].map(([, address]) => address);

@@ -42,7 +42,7 @@ export function missesClients(
 
 /**
  * Returns the addresses that koi adds to the configured ones. Only a server that is local by its configuration gets the
- * clients' addresses: any other list is somebody's choice. `resolved`: the addresses that the configured ones stand for.
+ * clients' addresses: any other list is somebody's choice. `resolved`: what the configured entries stand for.
  */
 export function addedAddresses(
   configured: readonly string[],
@@ -115,8 +115,8 @@ function closingChecks(
 }
 
 /**
- * Compares a running server's sockets with the addresses that it should have. Warns of an application's address on which
- * it listens, and of the clients that its next start would lock out.
+ * Compares a running server's sockets with the addresses that it should have. Warns of an application's address on
+ * which it listens, and of the clients that its next start would lock out.
  */
 export function judgeListening(next: NextStart, sockets: Sockets, now: Instant): ListeningReport {
   const { setting, configured, needed } = next;

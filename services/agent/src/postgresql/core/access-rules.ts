@@ -67,8 +67,8 @@ export function ownRules(
     if (member === undefined || !ADDRESS.test(address)) return [];
     return [rule(`${address}/${address.includes(':') ? 128 : 32}`, `${name}=${member.address}`)];
   });
-  // A line stays until its host has left, has another address, or has reported its sources. After a boot or an election,
-  // koi may know none of that yet.
+  // A line stays until its host has left, has another address, or has reported its sources. After a boot or an
+  // election, koi may know none of that yet.
   const kept = linesOf(text).flatMap((line) => {
     const [, network = '', note = ''] = OWN_RULE.exec(line) ?? [];
     const [name, address] = note.split('=');

@@ -8,7 +8,7 @@ function checkNamed(name: string, { checks = [] }: ServiceReport) {
   return checks.find((check) => check.name === name);
 }
 
-/** Returns a reason if a database of the master has clients at an application's address, where this host's does not listen. */
+/** Returns a reason if the master's database has clients at an application's address, which this host's has closed. */
 export function closedAddressReason(
   host: string,
   { charter, roster }: RuleInput,
