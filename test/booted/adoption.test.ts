@@ -14,7 +14,7 @@ const page = new MarkedPage('guides/application-and-database.md', PAIR);
 const [INIT = '', DATABASE = '', ADDRESS = '', FILES = ''] = page
   .lines('data')
   .map(({ line }) => line);
-const UNITS = page.line('units');
+const UNITS = page.line('units').replace('unit=apache2', `$& same.paths=${PASSWORD_FILE}`);
 const COPY = 'koi-setup copy-config --yes';
 
 const reaching = (port: number) => `timeout 10 bash -c '</dev/tcp/192.0.2.10/${port}'`;

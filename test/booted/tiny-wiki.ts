@@ -2,7 +2,7 @@
 // editing it.
 import type { Guest } from './guest.ts';
 
-/** The file with the wiki's database password. koi compares it, because a unit names it. */
+/** The file with the wiki's database password. */
 export const PASSWORD_FILE = '/etc/wiki.env';
 
 /** Stores an edit for each request, and answers with its number. */
@@ -41,7 +41,7 @@ ln -s /etc/mediawiki/LocalSettings.php /var/lib/mediawiki
 ln -s /bin/true /usr/local/bin/apachectl
 echo MYSQL_PWD=${password} >${PASSWORD_FILE}
 ${writing('/usr/local/bin/wiki.py', SERVER)}
-${unitLine('apache2', `EnvironmentFile=${PASSWORD_FILE}\nExecStart=python3 /usr/local/bin/wiki.py`)}
+${unitLine('apache2', 'ExecStart=python3 /usr/local/bin/wiki.py')}
 ${unitLine('php8.4-fpm', 'ExecStart=sleep infinity')}
 ${unitLine('mediawiki-jobrunner', 'ExecStart=sleep infinity')}`;
 }
