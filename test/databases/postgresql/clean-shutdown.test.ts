@@ -75,6 +75,21 @@ test('the rows, their indexes and a logical slot survive, also if the standby bo
   ask(master, "select pg_drop_replication_slot('feed')");
 });
 
+test('the rows survive with strict, although the standby stays in sync', async (t) => {
+  const [master, standby] = await fill();
+  const undo = [];
+  for (const host of [master, standby])
+    undo.push(await cluster.change(host, { synchronous: 'strict' }));
+  await cluster.koi.untilTrue('commits are strict', async () =>
+    (await give('get-cluster', '-o', 'json')).out.includes('STRICT'),
+  );
+  await shutDown(standby, master);
+  for (const host of [standby, 'c', master]) cluster.boot(host);
+  t.like(await cluster.untilSettled(), { master });
+  t.is(ask(master, COUNT), `${ROWS}`);
+  for (const one of undo) await one();
+});
+
 test('after a power cut the tables are empty, and the report says so', async (t) => {
   await fill();
   cluster.cutPower('a', 'b', 'c');

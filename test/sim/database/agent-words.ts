@@ -51,6 +51,7 @@ export function invocationOf(
     timeLimit: time / scale,
     isTimeFixed: environment.isTimeSet === true,
     isSealing: environment.seal === true,
+    ...(environment.beginsMaintenance && { beginsMaintenance: true }),
     lastPromotion: environment.lastPromotion,
     inSync: inSync && { commits: inSync.commits, members: inSync.members, next: inSync.next },
     needed: inSync?.needed && neededOf(inSync.needed.data, inSync.needed.host),

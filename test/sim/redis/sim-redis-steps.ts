@@ -195,9 +195,12 @@ function* askPeers(
 }
 
 /** The kernel accepts a connection even if the server is blocked. */
-function* isReachable(host: RedisHost, { source }: StepOf<'reach-peer'>): Work<boolean> {
+function* isReachable(
+  host: RedisHost,
+  { source, limit = PEER_MAX }: StepOf<'reach-peer'>,
+): Work<boolean> {
   const find = () => host.network.reach(host.server.name, source.address);
-  yield* waitFor(host.network, () => find() !== undefined, PEER_MAX);
+  yield* waitFor(host.network, () => find() !== undefined, limit);
   return find()?.isRunning === true;
 }
 

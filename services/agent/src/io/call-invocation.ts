@@ -63,6 +63,7 @@ export function invocationIn(wire: WireInvocation, values: SettingValues): Invoc
     timeLimit: durationFromWire(wire.timeLimit, 'time_limit'),
     isTimeFixed: wire.timeFixed,
     isSealing: wire.seal,
+    ...(wire.beginsMaintenance && { beginsMaintenance: true }),
     ...(wire.lastPromotion > 0n && { lastPromotion: Number(wire.lastPromotion) }),
     inSync: inSync && {
       commits: commitPolicy.fromWire(inSync.commits, 'in_sync.commits'),

@@ -160,7 +160,7 @@ async function dataIn(places: Places) {
   return isStandby ? { ...found, data: 'standby' as const } : found;
 }
 
-/** Returns the kinds of data that a failover would lose. A stopped server shows the settings of its roles only later. */
+/** Returns the kinds of data that a failover would lose. A stopped server does not show its roles' settings. */
 async function risksOf(places: Places, { synchronous }: PostgresqlSettings) {
   const question = textsFrom(ASYNC_COMMIT_ROLE);
   // If a running server does not answer, the agent's dry run names the cause.

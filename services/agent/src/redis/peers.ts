@@ -60,14 +60,14 @@ export async function askPeer(
   );
 }
 
-/** Whether the server at `source` accepts a TCP connection within 2 s. It does not log in. */
+/** Whether the server at `source` accepts a TCP connection within `limit`, by default 2 s. It does not log in. */
 export async function isReachable(
   instance: RedisInstance,
-  { source }: Extract<RedisStep, { kind: 'reach-peer' }>,
+  { source, limit = ANSWER_MAX }: Extract<RedisStep, { kind: 'reach-peer' }>,
   { signal }: Task,
 ): Promise<boolean> {
   using connection = instance.newConnection(source);
-  const attempt = within(ANSWER_MAX, connection.connect()).then(
+  const attempt = within(limit, connection.connect()).then(
     () => true,
     () => false,
   );

@@ -121,6 +121,8 @@ export class InputRouter {
     const service = supervision.serviceOfRun(run);
     if (service?.running === undefined) return;
     const { name, running, promoted } = service;
+    // M8: this comes first, so that the last status before maintenance cannot fail either.
+    this.#parts.ownLease.takeMaintenance(supervision.notice.ended(service), now);
     const end =
       promoted && lostLease.yieldsToDeadman
         ? endBesideDeadman(running.action, input.end, reported)
@@ -153,7 +155,9 @@ export class InputRouter {
     const sentAt = reporting.sentAt(assignment.number);
     // This comes first: if the assignment also starts maintenance, the lease would not end any more.
     if (ownLease.isOvertakenBy(assignment, now)) this.#parts.lostLease.onOvertaken(now);
-    if (!ownLease.accept(assignment, sentAt, now)) return;
+    const delays = (coming: Assignment['maintenance']) =>
+      supervision.notice.delays(coming, supervision.services, subscriber.inSync, now);
+    if (!ownLease.accept(assignment, sentAt, now, delays)) return;
     reporting.answered(assignment.number, elector, now);
     this.#parts.proxies = assignment.proxies;
     this.#parts.switchover = assignment.switchover;

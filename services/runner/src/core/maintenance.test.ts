@@ -1,6 +1,7 @@
 // Tests how a runner behaves during maintenance and after it (M8).
 import test from 'ava';
 import { begun, definition, killed, Trial } from './runner-core.fixture.ts';
+import { NOTICE_MAX } from './service/maintenance-notice.ts';
 
 const WEB = definition('web');
 
@@ -175,4 +176,45 @@ test('M8: a failed stop does not hold up the shutdown of a host in maintenance',
     else trial.feed({ kind: 'killed', service: 'web' });
   }
   t.deepEqual(trial.effects.at(-1), { kind: 'exit', detached: true });
+});
+
+const REDIS = { ...definition('redis'), inSuspension: 'demoted' } as const;
+const BEGINNING = { target: 'master', maintenance: { on: true, change: 1 } } as const;
+
+test('M8: a Redis master learns of maintenance in a last status, which cannot fail', (t) => {
+  const trial = Trial.master(REDIS);
+  t.deepEqual(begun(trial.assign(BEGINNING)), ['redis status']);
+  t.true(trial.script('redis').environment.beginsMaintenance);
+  t.false(trial.report?.maintenance);
+  t.deepEqual(begun(trial.end('redis', 1)), []);
+  t.true(trial.report?.maintenance);
+  t.deepEqual(begun(trial.pass(60_000)), []);
+  t.is(trial.runner.state, 'master');
+});
+
+test('M8: an earlier status makes way for that one, and maintenance waits only briefly for it', (t) => {
+  const trial = Trial.master(REDIS);
+  trial.feed({ kind: 'status-wanted', service: 'redis' });
+  t.true(trial.assign(BEGINNING).some(({ kind }) => kind === 'cut-short'));
+  t.deepEqual(begun(trial.end('redis')), ['redis status']);
+  t.true(trial.script('redis').environment.beginsMaintenance);
+  trial.pass(NOTICE_MAX);
+  t.false(trial.runner.maintenance);
+  trial.assign(BEGINNING);
+  t.true(trial.runner.maintenance);
+});
+
+test('M8: if maintenance is called off meanwhile, another status takes the notice back', (t) => {
+  const trial = Trial.master(REDIS);
+  trial.assign(BEGINNING);
+  trial.assign({ target: 'master', maintenance: { on: false, change: 2 } });
+  t.deepEqual(begun(trial.end('redis')), ['redis status']);
+  t.is(trial.script('redis').environment.beginsMaintenance, undefined);
+  t.false(trial.runner.maintenance);
+});
+
+test('M8: maintenance begins at once if a Redis master would otherwise be demoted', (t) => {
+  const trial = Trial.master(REDIS);
+  t.deepEqual(begun(trial.assign({ ...BEGINNING, target: 'standby', release: 1 })), []);
+  t.true(trial.runner.maintenance);
 });

@@ -61,6 +61,8 @@ export interface Invocation {
   readonly isTimeFixed?: boolean;
   /** Whether the leader asks this host to seal: to stop following the last primary, and to report its position. */
   readonly isSealing: boolean;
+  /** Whether maintenance is about to begin, so that this may be the last status until its end. */
+  readonly beginsMaintenance?: boolean;
   /** Only while sealing, and if koi-runner knows it: no host has been promoted after this epoch. */
   readonly lastPromotion?: number | undefined;
   /** Undefined while the leader keeps no set. `inSyncOf` then knows which hosts count. */

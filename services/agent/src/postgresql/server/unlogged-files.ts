@@ -48,7 +48,7 @@ export function databaseDirectories(data: string, version: number): readonly str
   );
 }
 
-/** Returns those names in a database's directory that a recovery deletes: all forks of unlogged relations but `init`. */
+/** Returns the names in a database's directory that a recovery deletes: all forks of unlogged relations but `init`. */
 export function unloggedAmong(names: readonly string[]): readonly string[] {
   const all = new Set(names);
   return names.filter((name) => all.has(`${/^(\d+)(_fsm|_vm)?(\.\d+)?$/.exec(name)?.[1]}_init`));

@@ -1,7 +1,7 @@
 // What each status corrects in a server of any role (A3).
 import type { Duration } from '@koi/lib/base/time';
-import { isMaster } from '../../core/facts/invocation.ts';
 import { once } from '../../core/rules/rule-moves.ts';
+import { awaitsReplica, reachSilentReplica } from './cut-off-master.ts';
 import {
   loginSettings,
   MIN_REPLICAS,
@@ -14,7 +14,6 @@ import {
   type RedisMove,
   type RedisRule,
   type RedisSituation,
-  replicaOf,
   savesDumps,
 } from './situation.ts';
 import { type Answering, NOBODY } from './snapshot.ts';
@@ -40,19 +39,6 @@ export function correctSetting(
 
 function restoredSettingText(name: string): string {
   return `${name} was changed outside of koi, which controls this setting: koi is changing it back`;
-}
-
-/**
- * Whether this master has to refuse writes when it hears no replica. It then stops confirming them if it is cut off,
- * since a broken network closes no connection, and only the leader can take a silent replica out of the set. A replica
- * that has closed its connection has merely ended, and the master goes on without it.
- */
-function awaitsReplica(situation: RedisSituation<Answering>): boolean {
-  const { invocation, inSync, server } = situation;
-  if (!isMaster(situation) || server.source !== undefined) return false;
-  return invocation.members.some(
-    (member) => inSync.members.includes(member.name) && replicaOf(situation, member)?.isOnline,
-  );
 }
 
 /** Whether the server is configured to replicate from a server that is not koi's. */
@@ -109,14 +95,16 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
   {
     name: 'refuse-writes-if-cut-off',
     about:
-      'While a replica in sync is connected, the master confirms writes only as long as it hears a replica.',
+      'While a replica in sync is connected, the master confirms writes only as long as it reaches a replica, except in maintenance.',
     move: (situation) => {
       const { settings, server } = situation;
       const isAutomatic =
         settings.minReplicasToWrite === 0 && Number(server.config?.get(MIN_REPLICAS)) <= 1;
-      return isAutomatic
-        ? correctSetting(situation, [[MIN_REPLICAS, `${Number(awaitsReplica(situation))}`]])
-        : undefined;
+      if (!isAutomatic) return undefined;
+      return (
+        reachSilentReplica(situation) ??
+        correctSetting(situation, [[MIN_REPLICAS, `${Number(awaitsReplica(situation))}`]])
+      );
     },
   },
   {

@@ -30,11 +30,17 @@ const LEFT_BEHIND = {
 const needing = (replicas: string) => new Map([['min-replicas-to-write', replicas]]);
 const WITH_B = { ...MASTER, inSync: { commits: 'off', members: ['a', 'b'], next: [] } } as const;
 
+const lagging = (lag: number) => ({
+  ...WRITABLE,
+  replicas: WRITABLE.replicas.map((one) => ({ ...one, lag })),
+});
+const [HEARD, UNHEARD] = [lagging(1), lagging(2)];
+
 const ROWS: Readonly<Record<string, Row>> = {
   'a master with a connected replica in sync confirms writes only while it hears a replica': {
     given: WITH_B,
-    seen: { server: { ...WRITABLE, config: needing('0') } },
-    effects: { correct: { seen: { server: { ...WRITABLE, config: needing('1') } } } },
+    seen: { server: { ...HEARD, config: needing('0') } },
+    effects: { correct: { seen: { server: { ...HEARD, config: needing('1') } } } },
     steps: ['set min-replicas-to-write'],
     ending: 'promoted',
     reports: { isSetInForce: true },
@@ -51,6 +57,41 @@ const ROWS: Readonly<Record<string, Row>> = {
     seen: { server: { ...WRITABLE, config: needing('1') } },
     effects: { correct: { seen: { server: { ...WRITABLE, config: needing('0') } } } },
     steps: ['set min-replicas-to-write'],
+    ending: 'promoted',
+  },
+  'and before maintenance, in which no status would notice that the replica has gone': {
+    given: { ...WITH_B, beginsMaintenance: true },
+    seen: { server: { ...WRITABLE, config: needing('1') } },
+    effects: { correct: { seen: { server: { ...WRITABLE, config: needing('0') } } } },
+    steps: ['set min-replicas-to-write'],
+    ending: 'promoted',
+  },
+  'but a min-replicas-to-write from the settings stays in maintenance': {
+    given: { ...WITH_B, beginsMaintenance: true },
+    seen: {
+      server: { ...WRITABLE, config: needing('1') },
+      settings: { ...SNAPSHOT.settings, minReplicasToWrite: 1 },
+    },
+    ending: 'promoted',
+  },
+  'a master goes on if the host of its silent replica accepts a connection': {
+    given: WITH_B,
+    seen: { server: { ...UNHEARD, config: needing('1') } },
+    effects: {
+      'reach-peer': { isReached: true },
+      correct: { seen: { server: { ...UNHEARD, config: needing('0') } } },
+    },
+    steps: ['reach-peer', 'set min-replicas-to-write'],
+    ending: 'promoted',
+  },
+  'it needs that replica again as soon as the host is out of reach': {
+    given: WITH_B,
+    seen: { server: { ...UNHEARD, config: needing('0') } },
+    effects: {
+      'reach-peer': { isReached: false },
+      correct: { seen: { server: { ...UNHEARD, config: needing('1') } } },
+    },
+    steps: ['reach-peer', 'set min-replicas-to-write'],
     ending: 'promoted',
   },
   'a former master needs no replica when it is promoted again': {

@@ -33,7 +33,7 @@ export type RedisStep =
   /** Asks these hosts' servers, all at once. */
   | { readonly kind: 'ask-peers'; readonly members: readonly Member[] }
   /** Finds whether a server accepts a connection. */
-  | { readonly kind: 'reach-peer'; readonly source: Endpoint }
+  | { readonly kind: 'reach-peer'; readonly source: Endpoint; readonly limit?: Duration }
   /** Finds how recent the running server's data are. */
   | { readonly kind: 'find-point' }
   | { readonly kind: 'follow'; readonly source: Endpoint }

@@ -113,9 +113,15 @@ export class OwnLease {
 
   /**
    * Applies an assignment. `sentAt` is when the report that it answers was sent; undefined if that is not remembered.
-   * Returns false if the assignment was dropped, because it is outdated or for another session.
+   * Returns false if the assignment was dropped, because it is outdated or for another session. `delays` gets the
+   * maintenance that the assignment would start, if any, and returns whether that has to wait.
    */
-  accept(assignment: Assignment, sentAt: Instant | undefined, now: Instant): boolean {
+  accept(
+    assignment: Assignment,
+    sentAt: Instant | undefined,
+    now: Instant,
+    delays: (coming: Assignment['maintenance']) => boolean = () => false,
+  ): boolean {
     // P7: each leader's term counts, even if the rest of its assignment is not for this runner.
     this.#record.highestTerm = Math.max(this.#record.highestTerm, assignment.term);
     // M7: drops assignments for another session, of a lower term, or not newer than the last.
@@ -135,7 +141,12 @@ export class OwnLease {
     };
     this.heard = true;
     this.#logTarget(before, assignment);
-    this.#takeMaintenance(assignment, now);
+    const { maintenance } = assignment;
+    const { on, change } = this.#record.maintenance;
+    const starts = maintenance?.on === true && !on && maintenance.change > change;
+    // Any other runner may have a demotion or a promotion before it, which maintenance has to prevent.
+    if (!delays(starts && this.mayBeMaster(now) ? maintenance : undefined))
+      this.takeMaintenance(maintenance, now);
     if (sentAt !== undefined) this.#takeLease(assignment, sentAt, now);
     return true;
   }
@@ -156,8 +167,8 @@ export class OwnLease {
     return this.#record.epoch > 0 && !this.#record.ended && !this.#record.maintenance.on;
   }
 
-  #takeMaintenance(assignment: Assignment, now: Instant): void {
-    const maintenance = assignment.maintenance;
+  /** M8: starts or ends maintenance, unless this runner knows a later change. */
+  takeMaintenance(maintenance: Assignment['maintenance'], now: Instant): void {
     if (maintenance === undefined || maintenance.change <= this.#record.maintenance.change) return;
     const before = this.#record.maintenance.on;
     this.#record.maintenance = { on: maintenance.on, change: maintenance.change };

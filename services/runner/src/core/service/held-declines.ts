@@ -7,6 +7,7 @@ import type { Say } from '../facts/effect.ts';
 import { followsAll, type Role, standbysOf } from './held-failures.ts';
 import type { Replicas } from './replicas.ts';
 import type { Service } from './service.ts';
+import { isRedis } from './user-services.ts';
 
 /** The pause before the next attempt. Only an attempt shows that the cause has passed. */
 const RETRY_AFTER: Duration = 6_000;
@@ -108,11 +109,8 @@ export function withElectableRedis(
   return reports.map((report) => {
     const { name, replication } = report;
     if (replication?.position !== '0') return report;
-    const isRedis =
-      services.find((one) => one.name === name)?.definition.inSuspension === 'demoted';
-    // A DRBD volume is also demoted, but for it the position 0 is final.
-    const isLossy = inSync.find(({ service }) => service === name)?.commits !== 'available';
-    return isRedis && isLossy
+    // For a DRBD volume the position 0 is final.
+    return services.some((one) => one.name === name && isRedis(one, inSync))
       ? { ...report, replication: { ...replication, position: '0.0' } }
       : report;
   });

@@ -14,6 +14,7 @@ import {
   reasonToInterruptCleanup,
   SECOND_TRY_MAX,
 } from './leftover.ts';
+import type { MaintenanceNotice } from './maintenance-notice.ts';
 import {
   isPreparing,
   isWaitingPrimary,
@@ -56,6 +57,7 @@ interface SchedulerDependencies {
   readonly list: ServiceList;
   readonly data: DataRound;
   readonly replicas: Replicas;
+  readonly notice: MaintenanceNotice;
   readonly failedDatabase: FailedDatabase;
 }
 
@@ -73,6 +75,7 @@ export class ScriptScheduler {
   readonly #list: ServiceList;
   readonly #data: DataRound;
   readonly #replicas: Replicas;
+  readonly #notice: MaintenanceNotice;
   readonly #failedDatabase: FailedDatabase;
   readonly #startLimits: StartLimits;
   readonly #suspensions: Suspensions;
@@ -83,7 +86,7 @@ export class ScriptScheduler {
   readonly #firstRun: number;
 
   constructor(
-    { options, emit, list, data, replicas, failedDatabase }: SchedulerDependencies,
+    { options, emit, list, data, replicas, notice, failedDatabase }: SchedulerDependencies,
     found?: Pick<RunnerRecord, 'goingDown' | 'run'>,
   ) {
     this.#options = options;
@@ -94,6 +97,7 @@ export class ScriptScheduler {
     this.#list = list;
     this.#data = data;
     this.#replicas = replicas;
+    this.#notice = notice;
     this.#failedDatabase = failedDatabase;
     this.capacity = new TakedownCapacity(options);
     this.#startLimits = new StartLimits(options);
@@ -200,6 +204,7 @@ export class ScriptScheduler {
         reasonToInterrupt(service, others, orders, this.goingDown) ??
         reasonToInterruptCleanup(service, orders) ??
         this.#replicas.cut(service) ??
+        this.#notice.cut(service) ??
         reasonToInterruptProxy(service, orders);
       if (reason !== undefined) this.#cutShort(service, reason);
       return false;
@@ -258,6 +263,7 @@ export class ScriptScheduler {
         time,
         ...(isHurried && { isHurried }),
         ...(mayStepDown && { mayStepDown }),
+        ...(action === 'status' && this.#notice.begins(service) && { beginsMaintenance: true }),
         ...(action === 'failed' && orders.reason === 'lost-lease' && { isUrgent: true }),
         ...(isTimeSet && { isTimeSet }),
         promoted: service.promoted || isCleanup,

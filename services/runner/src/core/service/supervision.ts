@@ -17,6 +17,7 @@ import { HeldFailures } from './held-failures.ts';
 import { applyDeadmanOutcome } from './kill-transitions.ts';
 import { Kills } from './kills.ts';
 import { ENTRIES_MAX } from './last-health.ts';
+import { MaintenanceNotice } from './maintenance-notice.ts';
 import { NewServices } from './new-services.ts';
 import type { Orders } from './permission.ts';
 import type { Preparation } from './preparation.ts';
@@ -46,6 +47,7 @@ const NO_HEALTH: Health = { checks: [], lags: [], progress: undefined };
 export class Supervision {
   readonly data = new DataRound();
   readonly replicas = new Replicas();
+  readonly notice = new MaintenanceNotice();
   readonly admission: Admission;
   readonly renamedDatabases: RenamedDatabases;
   readonly kills: Kills;
@@ -75,9 +77,9 @@ export class Supervision {
     this.containment = new Containment(this.#list, options, this.#say);
     this.heldFailures = new HeldFailures(this.#list, this.replicas, this.#say, found?.lease.epoch);
     this.failedDatabase = new FailedDatabase(this.#list, this.kills, options);
-    const { data, replicas, failedDatabase } = this;
+    const { data, replicas, notice, failedDatabase } = this;
     this.#scheduler = new ScriptScheduler(
-      { options, emit, list: this.#list, data, replicas, failedDatabase },
+      { options, emit, list: this.#list, data, replicas, notice, failedDatabase },
       found,
     );
   }

@@ -1,5 +1,6 @@
 // Tells a user's services from those of koi's own agents, and which of them a database may need (S1, F5, F8).
 import { NEVER } from '@koi/lib/base/time';
+import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { Service } from './service.ts';
 
 /**
@@ -25,4 +26,10 @@ export function isApplication(service: Service): boolean {
 /** Whether a service has the agent `files`: only that has data, and needs no work after a lost lease. */
 export function hasFiles({ definition, hasData }: Service): boolean {
   return definition.inSuspension === 'needless' && hasData;
+}
+
+/** Whether a service is Redis. A lost lease demotes a DRBD volume too, but its writes usually wait for the standby. */
+export function isRedis({ name, definition }: Service, inSync: readonly InSyncSet[]): boolean {
+  const commits = inSync.find(({ service }) => service === name)?.commits;
+  return definition.inSuspension === 'demoted' && commits !== 'available';
 }

@@ -76,6 +76,7 @@ export async function assignmentOf(
         : takedownReason.fromWord(text('KOI_REASON'), 'KOI_REASON'),
     successor: text('KOI_SUCCESSOR'),
     mayStepDown: text('KOI_MAY_STEP_DOWN') === '1',
+    beginsMaintenance: text('KOI_BEGINS_MAINTENANCE') === '1',
     timeLimit: durationToWire(Number(text('KOI_TIME') || DEFAULT_TIME)),
     timeFixed: text('KOI_TIME_SET') === '1',
     value: text('KOI_VALUE'),

@@ -291,6 +291,7 @@ export function scriptVariablesOf(
     KOI_SUCCESSOR: told.successor ?? '',
     ...(told.isSwitchingOver && { KOI_SWITCHOVER: '1' }),
     ...(told.mayStepDown && { KOI_MAY_STEP_DOWN: '1' }),
+    ...(told.beginsMaintenance && { KOI_BEGINS_MAINTENANCE: '1' }),
     KOI_TIME: time === undefined ? '' : String(Math.round(time)),
     ...(isTimeSet && { KOI_TIME_SET: '1' }),
     ...(told.isHurried && { KOI_HURRY: '1' }),
