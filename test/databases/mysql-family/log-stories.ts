@@ -50,6 +50,13 @@ export function testLogs(kind: ServerKind): void {
       t.is(code, 0);
       t.regex(said, /is waiting for disk space|a commit is stuck/);
       trial.mustPromote(to);
+      if (!hasRoomAgain) {
+        t.regex(
+          trial.run(from, 'start').said,
+          /cannot start until the disk that holds \S+logs has/,
+        );
+        t.is(trial.run(from, 'stop', { KOI_REASON: 'failure' }).code, 0);
+      }
       rmSync(filler, { force: true });
       await trial.untilInStep('a', 'b');
     }

@@ -71,9 +71,15 @@ export function describeShortage(room: Room): string | undefined {
   const isFull = room.level === 'full';
   switch (room.lacks) {
     case 'space':
-      return `${disk} is ${isFull ? 'full' : 'nearly full'}. Enlarge it, or free up space until ${formatBytes(room.wanted)} are free`;
+      return (
+        `${disk} is ${isFull ? 'full' : 'nearly full'}. ` +
+        `Enlarge it, or free up space until ${formatBytes(room.wanted)} are free`
+      );
     case 'inodes':
-      return `${disk} has ${isFull ? 'no' : 'few'} inodes left. Enlarge it, or remove unneeded files until "df -i" shows ${room.wanted} free inodes`;
+      return (
+        `${disk} has ${isFull ? 'no' : 'few'} inodes left. ` +
+        `Enlarge it, or remove unneeded files until "df -i" shows ${room.wanted} free inodes`
+      );
     case 'quota':
       return `the database's user has used up its quota on ${disk}. Raise the quota, or free up space`;
     case 'unknown':

@@ -6,14 +6,17 @@ import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { plainAddress } from '@koi/lib/base/host-addresses';
+import type { Duration } from '@koi/lib/base/time';
 import { copyAdvice, rebuildCommand } from '../../core/rules/copy-advice.ts';
 import type { Task } from '../../io/database.ts';
+import { findFullDirectory } from '../../io/disk-probe.ts';
 import { startAddresses } from '../../io/needed-addresses.ts';
 import { textOf, writeSynced } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { untilFindable } from '../../io/server-processes.ts';
 import { isSettingLimits, limitedCommand, variablesOfUnit } from '../../io/server-unit.ts';
+import { now } from '../../io/waiting.ts';
 import { redactLogLine } from '../core/server-errors.ts';
 import {
   defaultOptions,
@@ -22,6 +25,7 @@ import {
   type ServerOption,
 } from '../core/server-options.ts';
 import { addressesIn } from '../server/bind-addresses.ts';
+import { logDirectoryOf } from '../server/data-facts.ts';
 import { MYSQL } from '../server/dialect.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
 import { earlierLogNames } from '../server/kept-log-name.ts';
@@ -132,26 +136,39 @@ export async function logServerErrors(
   return last === undefined ? `see ${log} for the cause` : `${last}. See ${log} for details`;
 }
 
+/** How long a start on a full disk may take. The server may first remove its temporary files, and so make room. */
+const FULL_START_MAX: Duration = 5_000;
+
 /**
  * Waits until the started server admits koi, and throws with its last error if it does not. Recovery after a crash, or
  * an upgrade, takes as long as the data need.
  */
 async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> {
   let trouble: unknown;
+  let full: string | undefined;
+  const patientUntil = now() + FULL_START_MAX;
   const isOver = async () => {
     trouble = await instance.stepSession.get().then(
       () => undefined,
       (error) => error,
     );
-    return trouble === undefined || trouble instanceof Refusal || instance.process === undefined;
+    const hasEnded = instance.process === undefined;
+    if (trouble === undefined || trouble instanceof Refusal) return true;
+    if (hasEnded || now() > patientUntil)
+      full = await findFullDirectory([instance.data, logDirectoryOf(instance)]);
+    return hasEnded || full !== undefined;
   };
   await waitWithExtraTime(instance, isOver, task);
   if (trouble === undefined) return;
   const cause = await logServerErrors(instance, task);
-  if (instance.process !== undefined)
-    throw new Error(`the server is not responding: ${messageOf(trouble)}. ${cause}`);
-  instance.flags.set('isStarted', false);
-  instance.crashes.note(cause);
+  const hasEnded = instance.process === undefined;
+  if (hasEnded) {
+    instance.flags.set('isStarted', false);
+    instance.crashes.note(cause);
+  }
+  if (full !== undefined)
+    throw new Error(`the server cannot start until the disk that holds ${full} has room: ${cause}`);
+  if (!hasEnded) throw new Error(`the server is not responding: ${messageOf(trouble)}. ${cause}`);
   throw new Error(`the server failed to start: ${cause}. ${copyAdvice(instance)}`);
 }
 

@@ -147,3 +147,14 @@ test('a master fails a check if it or its successor has too few replicas to take
     /min-replicas-to-write is 1, but after a failover the number of replicas would be 0\. /,
   );
 });
+
+test('M20: a full disk fails a check only if the master refuses writes, and the leader moves the role', (t) => {
+  const statusWith = (refusal: string | undefined) => {
+    const room = { level: 'full', directory: '/redis', lacks: 'unknown' } as const;
+    const seen = { server: { ...WRITABLE, refusal }, room, lackedRoomAt: Number.MAX_SAFE_INTEGER };
+    const { steps, ending, reports } = play({ given: MASTER, seen, ending: 'promoted' });
+    return [steps, ending, reports?.checks?.find(({ name }) => name === 'disk-has-room')?.result];
+  };
+  t.deepEqual(statusWith(undefined), [[], 'promoted', 'warning']);
+  t.deepEqual(statusWith('MISCONF'), [[], 'promoted', 'failed']);
+});

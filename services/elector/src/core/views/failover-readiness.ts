@@ -3,6 +3,7 @@
 
 import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import { isOfRoom } from '@koi/lib/protocol/service-health';
 import { worstFirst } from '@koi/lib/protocol/verdict-impact';
 import { rejectionOf } from '../choice/eligibility.ts';
 import {
@@ -260,9 +261,11 @@ function rejectionReasons(rejection: Rejection, input: RuleInput): readonly Reas
   const short = unelectable(runner, input) ?? NO_STANDBY;
   const text = `${runner} cannot take over: ${clauseOf(rejection, input)}`;
   const report = input.roster.get(runner)?.report;
-  const isWaiting = rule === 'not-standby' && report?.state === 'live';
-  const check = isWaiting ? explainingCheck(report) : undefined;
-  const isUntold = check !== undefined && !reason.includes(check.text);
+  const check = report?.state === 'live' ? explainingCheck(report) : undefined;
+  // Most hosts get in sync by themselves, but none with a full disk does.
+  const explains =
+    check !== undefined && (rule === 'not-standby' || (rule === 'not-in-sync' && isOfRoom(check)));
+  const isUntold = explains && !reason.includes(check.text);
   const cause = isUntold ? checkFailureOf(runner, input, isPastProbation) : undefined;
   return [...(cause ? [cause.text] : []), text].map((one) => reasonFrom('no-failover', short, one));
 }
