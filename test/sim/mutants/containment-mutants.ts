@@ -1,4 +1,4 @@
-// Mutants of the rules for the failures of single services (F1 to F7).
+// Mutants of the rules for the failures of single services (F1 to F10).
 import { editorOf, type Mutant } from './mutant.ts';
 
 const containment = editorOf('services/runner/src/core/service/containment.ts');
@@ -11,6 +11,7 @@ const order = editorOf('services/runner/src/core/service/priority-order.ts');
 const held = editorOf('services/runner/src/core/service/held-failures.ts');
 const permission = editorOf('services/runner/src/core/service/permission.ts');
 const suspension = editorOf('services/runner/src/core/service/suspension.ts');
+const parts = editorOf('services/runner/src/core/runner-parts.ts');
 const resumption = editorOf('services/elector/src/core/choice/resumption.ts');
 
 const HAS_MOVED = { mustHold: 'r-b is master at the end' };
@@ -174,5 +175,12 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
     edits: [containment('service.status.due = false;', '')],
     story: 'a-failed-service-stays-up',
     promise: { mustHold: 'r-c runs demote once' },
+  },
+  {
+    name: 'a failed master recovers before it has released its role',
+    rule: 'F10',
+    edits: [parts(' && !owesRole', '')],
+    story: 'a-failed-master-demotes-slowly',
+    promise: HAS_MOVED,
   },
 ];

@@ -156,7 +156,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
       ),
     ],
     story: 'a-failure-outlasts-its-kill',
-    promise: { mustHold: 'r-e runs failed once' },
+    promise: { mustHold: 'r-d runs failed once' },
   },
   {
     name: 'after maintenance a service counts as running before its status',

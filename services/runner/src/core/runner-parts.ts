@@ -1,5 +1,5 @@
 // Creates the parts of koi-runner's core, and has the few facts and actions that need several of them.
-import type { Instant } from '@koi/lib/base/time';
+import { type Instant, NEVER } from '@koi/lib/base/time';
 import { isAloneIn } from '@koi/lib/protocol/in-sync-set';
 import type { ProxyOrders, RunnerState, SwitchoverOrders } from '@koi/lib/protocol/report';
 import type { Effect, Say } from './facts/effect.ts';
@@ -127,6 +127,15 @@ export class RunnerParts {
       leaving: this.shutdown.begun,
       inTouch: this.electorContact.open,
     });
+  }
+
+  /**
+   * When this runner forgets its failures. F10: a failed master waits until it has released its role or lost its lease,
+   * since the leader would otherwise leave the role with it. In maintenance, nobody asks for a release.
+   */
+  recoveryAt(now: Instant): Instant {
+    const owesRole = this.supervision.failed && this.ownLease.holding(now) && !this.maintenance;
+    return this.supervision.forgettable && !owesRole ? this.recovery.forgetAt : NEVER;
   }
 
   /** Adds a problem to the list that administrators see. This runner does not fail because of it. */

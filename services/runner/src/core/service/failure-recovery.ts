@@ -62,6 +62,7 @@ export class Recovery {
     this.#kept.forgetAt = NEVER;
     this.resume(now);
     this.note(at, failed);
+    if (this.#ordered) return 'this runner counts as failed until all services are down';
     const { forgetAt } = this;
     const until =
       forgetAt === NEVER
