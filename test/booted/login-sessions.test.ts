@@ -174,6 +174,54 @@ here("systemd-unit: an administrator's own timer slack marks nothing", async (t)
   t.is((await guest.attempt(`pgrep -xf 'sleep 996'`)).code, 0);
 });
 
+const slackOf = async (unit: string) =>
+  Number(await guest.type(`systemctl show -P TimerSlackNSec ${unit}`));
+
+for (const [agent, unit, job] of [
+  ['systemd-unit', 'job.service', 'job.service'],
+  ['systemd-timer', 'batch', 'batch.service'],
+] as const) {
+  const prepare = 'rm -f /var/lib/systemd/timers/stamp-batch.timer';
+
+  here(
+    `${agent}: a timer slack that is set later applies, and marked processes still end`,
+    async (t) => {
+      const file = `/etc/systemd/system/${job}.d/override.conf`;
+      await guest.type(prepare);
+      const run = await promote(agent, { unit }, [...CALLS, ...DETACHED]);
+      t.true((await slackOf(job)) < 50_000);
+      await guest.type(`mkdir -p $(dirname ${file}) && printf '[Service]\\nTimerSlackNSec=5ms\\n' >${file}
+      systemctl daemon-reload`);
+      t.teardown(async () => void (await guest.type(`rm ${file} && systemctl daemon-reload`)));
+      t.is(await run('status'), 90);
+      t.is(await slackOf(job), 5_000_000);
+      // The status has noted the sessions. Only the mark shall find them.
+      await guest.type('rm -rf /run/koi-*');
+      t.is(await run('demote', 'planned'), 0);
+      t.deepEqual(await workers(), []);
+      await run('stop', 'planned');
+    },
+  );
+
+  here(`${agent}: a unit does not get the timer slack of another`, async (t) => {
+    const first = await guest.type(
+      `echo $((10000 + $(echo ${job} | cksum | cut -d' ' -f1) % 40000))`,
+    );
+    await guest.type(`${prepare}; rm -f /run/systemd/system/${job}.d/zz-koi*; systemctl daemon-reload
+      systemd-run --unit=other -p TimerSlackNSec=${Number(first)} su - worker -c 'exec sleep 995'`);
+    t.teardown(
+      async () =>
+        void (await guest.attempt(`pkill -xf 'sleep 995'; systemctl stop other
+      systemctl reset-failed other`)),
+    );
+    const run = await promote(agent, { unit }, [...CALLS, ...DETACHED]);
+    t.is(await slackOf(job), Number(first) + 1);
+    t.is(await run('demote', 'planned'), 0);
+    t.deepEqual(await workers(), []);
+    t.is((await guest.attempt(`pgrep -xf 'sleep 995'`)).code, 0);
+  });
+}
+
 here("ocf: a demotion ends the login sessions that the agent's stop has left", async (t) => {
   await guest.type(`systemd-run su worker -c 'exec sleep 997'`);
   const settings = { 'resource-agent': 'trial/job', promotable: 'no' };
