@@ -54,6 +54,19 @@ trial(
   },
 );
 
+trial("a volume is still handed over after koi's files in /run were removed", async (_, scene) => {
+  const { volume, master, standby } = scene;
+  for (const host of [standby, master]) {
+    await host.type('rm -rf /run/koi-drbd /run/koi/* /run/koi-*-drbd*');
+    await volume.cluster.untilTrue('the notes are back', async () => {
+      return (await host.attempt('test -s /run/koi-drbd/0/resource.conf')).code === 0;
+    });
+    await volume.check();
+  }
+  await volume.cluster.c.type(`koi-admin promote ${standby.name} --wait`);
+  await master.type(`! mountpoint -q ${DIRECTORY}`);
+});
+
 trial('a new port needs no restart, and counts from the next connection', async (t, scene) => {
   const { volume, master, standby } = scene;
   const { c, network } = volume.cluster;

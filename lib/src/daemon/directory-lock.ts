@@ -5,8 +5,9 @@
 // any other process closes it at once.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { chmod, mkdir, readdir, rename, rm } from 'node:fs/promises';
-import { connect, createServer, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Duration } from '../base/time.ts';
 import { acceptsConnections, SOCKET_PATH_BYTES_MAX } from '../server/unix-socket.ts';
@@ -26,7 +27,6 @@ export class DirectoryInUse extends Error {}
  * wants the lock, like the callback of `giveUp`, but from the start.
  */
 export async function lockDirectory(directory: string, asked?: () => void) {
-  await mkdir(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
   const id = randomBytes(6).toString('hex');
   const name = `lock.${id}`;
   const path = join(directory, name);
@@ -38,7 +38,7 @@ export async function lockDirectory(directory: string, asked?: () => void) {
   }
   let ask = asked;
   const waiting = new Set<Socket>();
-  const server = createServer((socket) => {
+  const onConnection = (socket: Socket) => {
     socket.on('error', () => {});
     if (ask === undefined) {
       socket.destroy();
@@ -47,19 +47,29 @@ export async function lockDirectory(directory: string, asked?: () => void) {
     waiting.add(socket);
     socket.unref();
     ask();
-  });
-  // Also for later errors: a process that has run out of file descriptors cannot accept, but must continue.
-  server.on('error', () => {}).listen(hidden);
-  await once(server, 'listening');
-  // The lock does not keep the process alive.
-  server.unref();
-  await chmod(hidden, STATE_FILE_MODE);
-  await rename(hidden, path);
+  };
+  const servers: Server[] = [];
+  const show = async () => {
+    await mkdir(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
+    // Also for later errors: a process that has run out of file descriptors cannot accept, but must continue.
+    const server = createServer(onConnection).on('error', () => {});
+    await once(server.listen(hidden), 'listening');
+    // The lock does not keep the process alive.
+    servers.push(server.unref());
+    await chmod(hidden, STATE_FILE_MODE);
+    await rename(hidden, path);
+  };
+  await show();
+  /** The last renewal, which never rejects. Undefined after the release. */
+  let renewal: Promise<unknown> | undefined = Promise.resolve();
   const release = async () => {
+    const last = renewal;
+    renewal = undefined;
+    await last;
     await rm(path, { force: true });
-    const closed = new Promise((resolve) => server.close(resolve));
+    const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
     for (const socket of waiting) socket.destroy();
-    await closed;
+    await Promise.all(closed);
   };
   for (const other of await readdir(directory)) {
     if (other === name || !LOCK.test(other)) continue;
@@ -81,6 +91,12 @@ export async function lockDirectory(directory: string, asked?: () => void) {
      */
     giveUp(next: () => void): void {
       ask = next;
+    },
+    /** Creates the lock's socket again if somebody has removed it. */
+    async renew(): Promise<void> {
+      const next = renewal?.then(() => (existsSync(path) ? undefined : show()));
+      renewal = next?.catch(() => {});
+      await next;
     },
     release,
   };

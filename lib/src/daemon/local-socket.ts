@@ -1,11 +1,15 @@
 // Opens listeners that a daemon can work without: its own socket for koi-admin, and HTTP. If one cannot be opened
 // yet, the daemon continues and opens it later.
 
+import { existsSync } from 'node:fs';
 import { isTemporary, messageOf } from '../base/caught-error.ts';
-import type { Clock } from '../base/time.ts';
+import type { Clock, Duration } from '../base/time.ts';
 import type { Log } from '../log/log.ts';
 import { type Listener, listen, type Server } from '../server/server.ts';
 import { StartWait, WaitEnded } from './start-wait.ts';
+
+/** How often a daemon checks that the files of its sockets still exist. */
+export const SOCKET_CHECK_INTERVAL: Duration = 5_000;
 
 interface Surroundings {
   readonly clock: Clock;
@@ -17,8 +21,48 @@ interface Surroundings {
  * rejects. Returns a handle that stops the listener.
  */
 export function openLocalSocket(server: Server, path: string, surroundings: Surroundings) {
-  const open = () => listen(server, `unix:${path}`);
+  const open = () => keepSocketFile(path, () => listen(server, `unix:${path}`), surroundings);
   return openWhenPossible(`socket ${path} for koi-admin`, open, surroundings);
+}
+
+/**
+ * Listens on a Unix socket with `open`, and does so again whenever somebody has removed its file. Returns a handle that
+ * stops the listener.
+ */
+export async function keepSocketFile(
+  path: string,
+  open: () => Promise<Pick<Listener, 'stop'>>,
+  { log }: Pick<Surroundings, 'log'>,
+): Promise<Pick<Listener, 'stop'>> {
+  let listener: Pick<Listener, 'stop'> | undefined = await open();
+  let reopening: Promise<void> | undefined;
+  const reopen = async () => {
+    const old = listener;
+    listener = undefined;
+    try {
+      await old?.stop(0);
+      listener = await open();
+      log.warn(`the socket ${path} was removed, and has been created again`);
+    } catch (error) {
+      if (old === undefined) return;
+      log.error(
+        `the socket ${path} was removed, and cannot be created again (${messageOf(error)}): restart this daemon`,
+      );
+    }
+  };
+  const timer = setInterval(() => {
+    if (existsSync(path)) return;
+    reopening ??= reopen().finally(() => {
+      reopening = undefined;
+    });
+  }, SOCKET_CHECK_INTERVAL).unref();
+  return {
+    async stop(grace) {
+      clearInterval(timer);
+      await reopening;
+      await listener?.stop(grace);
+    },
+  };
 }
 
 /**

@@ -1,5 +1,5 @@
 // koi-agent DATABASE DIRECTORY USER: the resident agent of one database service. agents/NAME/resident starts it.
-import { statSync, writeSync } from 'node:fs';
+import { existsSync, statSync, writeSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Decisions } from './core/decisions.ts';
 import type { CallMemory } from './core/facts/call-memory.ts';
@@ -119,6 +119,7 @@ async function serve<Snapshot, Step extends AnyStep, Findings, Memory extends Ca
     // started end with it. The server has a session of its own.
     exit: () => process.kill(-process.pid, 'SIGKILL'),
     isUninstalled,
+    hasLostDirectory: () => !existsSync(directory),
   };
   new Resident(link, own, decisions, (agent) => new Kind(agent, directory)).run();
 }

@@ -4,11 +4,12 @@
 // socket, and ends them in order.
 import '@koi/lib/daemon/uncaught-error';
 import { LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
+import { messageOf } from '@koi/lib/base/caught-error';
 import { createChangeSignal } from '@koi/lib/base/change-signal';
 import { hasVote } from '@koi/lib/config/config';
 import { type DaemonContext, runDaemon, StartRefusal } from '@koi/lib/daemon/daemon';
 import { DirectoryInUse, lockDirectory } from '@koi/lib/daemon/directory-lock';
-import { openLocalSocket } from '@koi/lib/daemon/local-socket';
+import { openLocalSocket, SOCKET_CHECK_INTERVAL } from '@koi/lib/daemon/local-socket';
 import { raisePriority } from '@koi/lib/daemon/scheduling';
 import { EXIT_CONFIGURATION, EXIT_STOPPED } from '@koi/lib/daemon/signals';
 import { throttledLog } from '@koi/lib/log/log-throttle';
@@ -56,6 +57,7 @@ async function start(context: DaemonContext): Promise<() => void> {
       return;
     }
     lock.giveUp(detach);
+    renewLock();
     void startStandIn(log).then(detach);
   });
   const connections = await connectToElectors(context);
@@ -75,6 +77,12 @@ async function start(context: DaemonContext): Promise<() => void> {
     ),
   );
   const clock = createClock();
+  const lockLog = throttledLog(log, clock);
+  const renewLock = () =>
+    void lock.renew().catch((error) => {
+      lockLog.error(`the lock of runner.stateDirectory is missing: ${messageOf(error)}`);
+    });
+  setInterval(renewLock, SOCKET_CHECK_INTERVAL).unref();
   const watchLag = createLagWatch({
     lease: { key: 'masterLease', duration: masterLease },
     heartbeat,

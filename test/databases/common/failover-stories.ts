@@ -14,7 +14,7 @@ import { testsUnderWriter } from './shared-cluster.ts';
 const excused = new Set<Confirmation>();
 
 /** Plays a story on the settled cluster, and judges it when that is settled again. */
-async function survive(
+export async function survive(
   t: ExecutionContext,
   cluster: DatabaseCluster,
   kind: 'failure' | 'planned',
@@ -39,7 +39,7 @@ async function survive(
 }
 
 /** Waits until such a host confirms a row that is sent from now on. Returns that host. */
-function untilWritable({ koi, writer }: DatabaseCluster, counts: (host: string) => boolean) {
+export function untilWritable({ koi, writer }: DatabaseCluster, counts: (host: string) => boolean) {
   const since = performance.now();
   const look = () =>
     writer.confirmed.find(({ host, sentAt }) => sentAt > since && counts(host))?.host;

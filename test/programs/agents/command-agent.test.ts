@@ -8,6 +8,7 @@ import {
   existsSync,
   mkdirSync,
   readFileSync,
+  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -238,4 +239,22 @@ test('settings that cannot work are refused before the program is needed', (t) =
     t.not(code, 0);
     t.regex(said, sentence);
   }
+});
+
+asRoot('a program whose record was removed is not started twice, and still ends', async (t) => {
+  const service = open(t, 'echo runs; exec sleep 1000');
+  t.is(service.runPromoted('promote').code, 0);
+  await untilLogs(service, /^runs$/m);
+  const processes = processesOf(service);
+  for (const [action, code] of [
+    ['status', 90],
+    ['promote', 0],
+  ] as const) {
+    rmSync(service.memory);
+    t.is(service.runPromoted(action).code, code);
+    t.is(processesOf(service), processes);
+  }
+  rmSync(service.memory);
+  t.is(service.runPromoted('demote').code, 0);
+  await until(() => processesOf(service) === 0);
 });

@@ -1,7 +1,7 @@
 // Tests that the agent `command` ends the workers of its program, however they have left its process group.
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
@@ -111,6 +111,20 @@ for (const action of ['demote', 'stop']) {
     const job = new Job(t, ALL);
     await job.promote();
     job.assertEndedBy(action);
+  });
+}
+
+for (const hasWatcher of [true, false]) {
+  const title = `without its record, the cgroup shows the program ${hasWatcher ? 'and' : 'without'} its watcher`;
+  withCgroups(title, async (t) => {
+    const job = new Job(t, ATTACHED);
+    job.addCgroup();
+    await job.promote();
+    if (!hasWatcher) await job.killWatcher();
+    rmSync(job.service.memory);
+    t.is(job.run('status'), 90);
+    rmSync(job.service.memory);
+    job.assertEndedBy('demote');
   });
 }
 

@@ -214,6 +214,16 @@ for (const action of ['demote', 'stop']) {
   });
 }
 
+withCgroups('an agent that has lost its PID file is demoted while its processes run', (t) => {
+  const { service, run } = open(t, 'no');
+  const variables = { KOI_CGROUP: openCgroupPlace(service.folder) };
+  t.teardown(() => removeCgroup(variables.KOI_CGROUP));
+  t.is(run('promote', {}, { ...variables, WORKER: '1' }), 'start 0');
+  t.is(run('status', { monitor: 7 }, variables), 'monitor 90');
+  run('demote', {}, variables);
+  t.is(run('status', { monitor: 7 }, variables), 'monitor 0');
+});
+
 test('the status names storage that outlasts a kill, as add-service does, and warns of DRBD', (t) => {
   const { service, run } = open(t, 'no');
   const health = join(service.tell, 'health');

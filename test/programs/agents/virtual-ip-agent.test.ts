@@ -189,6 +189,18 @@ test('an address that koi left behind is removed, even if /run was emptied since
   t.deepEqual(held('a'), []);
 });
 
+test('a master removes an address without a label, even if /run was emptied since', (t) => {
+  const name = 'enx020000000001';
+  network.run('a', 'ip', 'link', 'add', name, 'up', 'type', 'veth', 'peer', 'name', 'other');
+  network.run('a', 'ip', 'link', 'set', 'other', 'up');
+  t.teardown(() => void network.run('a', 'ip', 'link', 'del', name));
+  const service = open(t, 'a', { interface: name, addresses: [addresses[0]] });
+  t.is(service.runPromoted('promote').code, 0);
+  rmSync(service.memory);
+  t.is(service.runPromoted('demote').code, 0);
+  t.notRegex(network.run('a', 'ip', '-o', '-4', 'address', 'show', 'dev', name), /inet/);
+});
+
 test('if another host uses one of the addresses, none of them is added', (t) => {
   const service = open(t, 'a');
   for (const address of [addresses[1], addresses[2]]) {

@@ -1,5 +1,6 @@
 // Controls a volume's resource in the kernel, and its metadata on this host's disk. The agent runs DRBD's tools only
 // from this file.
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { ESTABLISHED, parseSocketRow } from '@koi/lib/base/tcp-socket';
 import {
@@ -26,6 +27,12 @@ const EXT4 = { features: 0x460, uuid: 0x468, needsRecovery: 0x4 };
 /** An argument for `set-gi` that sets only the flag that makes DRBD treat all blocks as changed. */
 const FULL_SYNC = '::::::::1';
 
+/** The notes without which the volume cannot be released, or the kernel's handlers cannot run. */
+const VITAL_NOTES = ['volume', 'addresses', 'paths', 'resource.conf'];
+
+/** The note `addresses`: this host's address, the port, and the peer's address. */
+const ADDRESSES = /^ipv[46]:\[?(\S+?)\]?:(\d+) ipv[46]:\[?(\S+?)\]?:\d+$/m;
+
 export class Resource {
   /** The directory with DRBD's configuration and the notes for the scripts. A reboot removes it. */
   readonly place: string;
@@ -43,7 +50,33 @@ export class Resource {
   /** Returns the state of the minor, and whether this service has configured it. */
   look(): { readonly device: DeviceState | undefined; readonly isOurs: boolean } {
     const device = deviceIn(textOf('/proc/drbd') ?? '', this.#settings.minor);
-    return { device, isOurs: textOf(`${this.place}/volume`) === this.#identity };
+    if (device !== undefined && !VITAL_NOTES.every((name) => existsSync(`${this.place}/${name}`)))
+      this.#restoreNotes();
+    return { device, isOurs: this.#isNoted };
+  }
+
+  get #isNoted(): boolean {
+    return textOf(`${this.place}/volume`) === this.#identity;
+  }
+
+  /**
+   * Writes the notes again that somebody has removed, if the kernel says that the device is this volume's. The kernel
+   * does not know the peer's name. Without it, the rules disconnect and connect again.
+   */
+  #restoreNotes(): void {
+    const { minor, volume } = this.#settings;
+    const env = { ...process.env, KOI_SET_MINOR: `${minor}`, KOI_SET_VOLUME: volume };
+    const words = ['-c', '. "$KOI_AGENT/definitions"; . "$KOI_AGENT/device"; is_ours'];
+    spawnSync('/bin/bash', words, { env, stdio: 'ignore', timeout: 2_000 });
+    if (!this.#isNoted) return;
+    const [, own, port, peer] = ADDRESSES.exec(textOf(`${this.place}/addresses`) ?? '') ?? [];
+    this.#notePlaces();
+    this.#configure({ ...this.link, ...(own && peer && { own, peer, port: Number(port) }) });
+  }
+
+  #notePlaces(): void {
+    this.#note('paths', [KOI_TELL, this.notes.folder, ''].join('\n'));
+    this.#note('sectors', `${this.#deviceSectors}`);
   }
 
   /** The link with which DRBD was last told to connect. */
@@ -109,8 +142,7 @@ export class Resource {
     }
     for (const name of ['cut-off', 'paired-sectors'])
       rmSync(`${this.place}/${name}`, { force: true });
-    this.#note('paths', [KOI_TELL, notes.folder, ''].join('\n'));
-    this.#note('sectors', `${this.#deviceSectors}`);
+    this.#notePlaces();
     this.#note('volume', this.#identity);
     this.#configure(NO_LINK);
     for (const command of ['new-resource', 'new-minor', 'attach']) await this.#drbdadm(command);

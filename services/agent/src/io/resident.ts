@@ -33,6 +33,8 @@ export interface ResidentProcess {
   exit(): void;
   /** Whether koi's files are gone, so that no call will come any more. */
   isUninstalled(): boolean;
+  /** Whether somebody has removed the directory with the agent's notes, which only root can create again. */
+  hasLostDirectory?(): boolean;
 }
 
 export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends CallMemory>
@@ -70,6 +72,11 @@ export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends C
     this.#loop.start();
     this.#link.listen((call) => {
       if (call.signal.aborted) return;
+      if (this.#process.hasLostDirectory?.()) {
+        // The script that repeats the call starts the next agent, with a new directory.
+        this.log("the agent's directory in /run was removed, so the agent is restarting");
+        return this.#process.exit();
+      }
       call.signal.addEventListener('abort', () => this.#loop.feed({ kind: 'interrupted', call }));
       this.#loop.feed({ kind: 'call', call });
     });

@@ -8,6 +8,7 @@ import { runProgram } from '../io/programs.ts';
 import {
   KILL_MAX,
   NEW_RELEASE,
+  processesNamed,
   processText,
   runsReplacedProgram,
   signalQuietly,
@@ -41,8 +42,14 @@ export class PoolerProcess {
    * koi's file.
    */
   get id(): number | undefined {
-    const id = Number(this.#run.read('server'));
-    return processText(id, 'cmdline').includes(this.#run.pathOf('pgbouncer.ini')) ? id : undefined;
+    const file = this.#run.pathOf('pgbouncer.ini');
+    const isOwn = (id: number) => processText(id, 'cmdline').includes(file);
+    const noted = Number(this.#run.read('server'));
+    if (isOwn(noted)) return noted;
+    // Somebody may have removed the note.
+    const found = noted === 0 ? processesNamed(['pgbouncer']).find(isOwn) : undefined;
+    if (found !== undefined) this.#run.write('server', `${found}\n`);
+    return found;
   }
 
   /** Returns the changes that need a restart: names of settings, and "the new release" if the program was replaced. */

@@ -1,7 +1,8 @@
 // One host's Redis server: its settings, its process, and what the agent remembers of it until the host boots.
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { assert } from '@koi/lib/base/assert';
+import { GONE, unless } from '@koi/lib/base/files';
 import type { Invocation } from '../core/facts/invocation.ts';
 import { REDIS_SETTINGS } from '../io/agent-settings.ts';
 import { BootFiles } from '../io/boot-files.ts';
@@ -43,6 +44,9 @@ type RunFile =
   | 'unreached'
   | 'start-point'
   | 'errors';
+
+/** The unit of a process's start time, in milliseconds. */
+const CLOCK_TICK = 10;
 
 export interface ServerProcess {
   readonly id: number;
@@ -130,6 +134,25 @@ export class RedisInstance {
       successor,
       settings: serverSettingsIn(call.values, call.password),
     };
+    if (!this.run.has('server')) this.#findUnnotedServer();
+  }
+
+  /**
+   * Notes a running server again after somebody has removed the notes. It leads a process group, and its error output
+   * is koi's file. Until a replica has followed its master, nothing shows that it has more than the data from its disk.
+   */
+  #findUnnotedServer(): void {
+    const errors = this.run.pathOf('errors');
+    for (const id of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
+      const output = unless([...GONE, 'EACCES', 'ESRCH'], () => readlinkSync(`/proc/${id}/fd/2`));
+      const stat = output === errors || output === `${errors} (deleted)` ? statOf(id) : undefined;
+      if (stat?.group !== id) continue;
+      if (!this.run.has('password')) this.run.write('password', this.call.settings.password);
+      if (!this.invocation.isPromoted && !this.run.has('loaded'))
+        this.run.write('loaded', `${Number(stat.start) * CLOCK_TICK} no\n`);
+      this.run.write('server', `${id} ${stat.start} ${id}\n`);
+      return;
+    }
   }
 
   get call(): LastCall {

@@ -1,7 +1,7 @@
 // M6: stores the record of this runner in its state directory, so that the next process on the same boot
 // continues where this one ends. The record is written before any action that depends on it. It is not synced,
 // because the services end with the host too.
-import { accessSync, constants, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { type Duration, describeDuration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
@@ -17,7 +17,8 @@ import {
   withLease,
 } from '../core/facts/record.ts';
 import { readLease } from './process/lease-file.ts';
-import { readText, writeText } from './process/text-file.ts';
+import { findScripts } from './process/living-process.ts';
+import { readText, restoreText, writeText } from './process/text-file.ts';
 
 const FILE = 'record.json';
 
@@ -58,7 +59,8 @@ export class RecordStore {
   readonly #clocks: RecordClocks;
   /** The path of a marker file with the id of the boot in which a record was stored. */
   readonly #bootMarker: string;
-  #hasBootMarker = false;
+  /** The text that this process has last stored. */
+  #text: string | undefined;
 
   constructor(directory: string, clocks: RecordClocks) {
     this.#directory = directory;
@@ -86,20 +88,26 @@ export class RecordStore {
       const { mandate: lease, ...rest } = found.record;
       return { ...this.#translate({ lease, ...rest }), objection: '' };
     } catch (error) {
-      if (hasCode(error, 'ENOENT')) return none('', this.#wasHere ?? !this.#canWriteBootMarker);
+      if (hasCode(error, 'ENOENT')) return none('', this.#wasHere ?? this.#mayHaveBeenHere);
       return none(`${path} is damaged: ${messageOf(error)}`, this.#wasHere ?? true);
     }
   }
 
   /** Stores a record. Throws if that fails; then nothing that depends on it may happen. */
   keep(record: RunnerRecord): void {
-    this.#writeBootMarker();
+    if (this.#text === undefined) this.#writeBootMarker();
     const { boot, now, uptime } = this.#clocks;
     const stored = encodeRecord(shiftRecord(record, uptime() - now()));
-    writeText(
-      join(this.#directory, FILE),
-      JSON.stringify({ format: FORMAT, boot, record: stored }),
-    );
+    const text = JSON.stringify({ format: FORMAT, boot, record: stored });
+    writeText(join(this.#directory, FILE), text);
+    this.#text = text;
+  }
+
+  /** Stores the last record again if somebody has removed it. Returns whether that was necessary. */
+  restore(): boolean {
+    if (this.#text === undefined) return false;
+    if (!existsSync(this.#bootMarker)) this.#writeBootMarker();
+    return restoreText(join(this.#directory, FILE), this.#text);
   }
 
   /**
@@ -131,6 +139,14 @@ export class RecordStore {
     return boot === '' ? undefined : boot === this.#clocks.boot;
   }
 
+  /**
+   * Whether a koi-runner may have run although there is no marker file. That may have been removed with the record. The
+   * koi-deadman of such a runner stays for as long as it has services to demote.
+   */
+  get #mayHaveBeenHere(): boolean {
+    return !this.#canWriteBootMarker || findScripts('koi-deadman', this.#directory).length > 0;
+  }
+
   /** Whether an earlier process could have created the marker file. Only then does its absence mean anything. */
   get #canWriteBootMarker(): boolean {
     try {
@@ -141,10 +157,8 @@ export class RecordStore {
     }
   }
 
-  /** Writes the marker file for this boot, once. */
+  /** Writes the marker file for this boot. */
   #writeBootMarker(): void {
-    if (this.#hasBootMarker) return;
-    this.#hasBootMarker = true;
     if (this.#wasHere === true) return;
     try {
       // Never through a symbolic link that another user has created.

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Clock } from '@koi/lib/base/time';
-import { openWhenPossible } from '@koi/lib/daemon/local-socket';
+import { keepSocketFile, openWhenPossible } from '@koi/lib/daemon/local-socket';
 import type { Log } from '@koi/lib/log/log';
 import { type HostRole, roleSocketOf } from '@koi/lib/protocol/host-role';
 import { claimSocket } from '@koi/lib/server/unix-socket';
@@ -27,7 +27,8 @@ export async function openRoleSocket(options: RoleOptions) {
   const path = roleSocketOf(options.stateDirectory);
   const what = `socket ${path} for \`koi-admin is-master\``;
   try {
-    return await openWhenPossible(what, () => listen(path, options), options);
+    const open = () => keepSocketFile(path, () => listen(path, options), options);
+    return await openWhenPossible(what, open, options);
   } catch (error) {
     options.log.warn(`could not open the ${what}: ${messageOf(error)}`);
     return undefined;

@@ -1,12 +1,20 @@
 // Manages the service groups of this host: those in the services directory, and those of an earlier koi-runner
 // whose directory is gone, which are taken down.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { GROUPS_MAX, groupOfFolder } from '@koi/lib/base/group-name';
+import type { Duration } from '@koi/lib/base/time';
 import { openStateDirectory } from '@koi/lib/daemon/state-directory';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { openServiceGroup, type ServiceGroup, type ServiceGroupOptions } from './service-group.ts';
 import { groupDirectoriesOf } from './service-places.ts';
+
+/**
+ * W1: how long the files of an ended group stay. koi-watchdog has to read that nothing is promoted any more, since it
+ * takes missing files for no proof of that.
+ */
+const WATCHDOG_NOTICE: Duration = 2_000;
 
 /**
  * Creates the manager of this host's named service groups. Its `review` opens and ends groups to match the services
@@ -87,6 +95,7 @@ export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) 
     group.stop();
     const { detached } = await group.ended;
     if (!detached) group.leave();
+    if (!detached && config.runner.watchdog !== undefined) await sleep(WATCHDOG_NOTICE);
     open.delete(name);
     ending.delete(name);
     if (!detached) rmSync(stateOf(name), { recursive: true, force: true });

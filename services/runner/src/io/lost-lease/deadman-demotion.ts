@@ -6,12 +6,11 @@
 // Every other change has one permitted author: koi-deadman replaces the lock of a dead koi-runner. koi-runner
 // replaces the lock of a dead koi-deadman, since only koi-runner starts a new one, and the lock of a
 // koi-deadman that has finished. Each may change its own.
-import { existsSync, linkSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, linkSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { deadmanTimes } from '@koi/lib/config/lost-lease-times';
-import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import { uptime } from '@koi/lib/loop/uptime';
 import {
   findLiving,
@@ -19,7 +18,7 @@ import {
   type ProcessIdentity,
   type ProcessState,
 } from '../process/living-process.ts';
-import { readText } from '../process/text-file.ts';
+import { readText, writeText } from '../process/text-file.ts';
 import { type DeadmanResult, endJobs, parseResult, readDeadmanIdentity } from './deadman-result.ts';
 
 /** How long the event loop may block until a killed deadman has ended. */
@@ -160,7 +159,7 @@ export class Demotion {
     const file = join(directory, 'new-lock');
     rmSync(file, { force: true });
     const text = `${this.#own}${epoch} ${Math.floor(uptime())}\n`;
-    writeFileSync(file, text, { mode: STATE_FILE_MODE });
+    writeText(file, text);
     return file;
   }
 

@@ -15,8 +15,8 @@ import type { DeadmanResult } from './deadman-result.ts';
 import type { WatchedService } from './deadman-watch.ts';
 import { callFence } from './fence.ts';
 
-export interface DeadmanLinkOptions extends Omit<DeadmanOptions, 'onActed'> {
-  readonly store: { keep(record: RunnerRecord): void };
+export interface DeadmanLinkOptions extends Omit<DeadmanOptions, 'onActed' | 'restoreOthers'> {
+  readonly store: { keep(record: RunnerRecord): void; restore?(): boolean };
   readonly scripts: Pick<ScriptRunner, 'plans' | 'state'>;
   readonly feed: (input: Input) => void;
 }
@@ -43,7 +43,14 @@ export class DeadmanLink {
 
   constructor(options: DeadmanLinkOptions) {
     this.#options = options;
-    this.deadman = new Deadman({ ...options, onActed: (result) => this.#onActed(result) });
+    this.deadman = new Deadman({
+      ...options,
+      onActed: (result) => this.#onActed(result),
+      restoreOthers: () => {
+        options.scripts.state.restore();
+        return options.store.restore?.() ?? false;
+      },
+    });
   }
 
   /**

@@ -5,18 +5,19 @@
 // Both can act at the same moment, without a third party to decide. So each first writes its own file and then
 // reads the other's: koi-deadman takes the lock and then reads the lease; koi-runner writes the lease and then
 // reads the lock. In any order of these steps, at least one of them sees the other and gives way.
-import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Clock, Duration } from '@koi/lib/base/time';
-import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
+import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { uptime } from '@koi/lib/loop/uptime';
 import type { LeaseUpdate } from '../../core/facts/effect.ts';
 import { findDeadmanProgram } from '../process/deadman-program.ts';
 import { leaseDirectoryOf, readLease } from '../process/lease-file.ts';
 import { killLiving, ownIdentity } from '../process/living-process.ts';
-import { writeText } from '../process/text-file.ts';
+import { makeDirectory, restoreText, writeText } from '../process/text-file.ts';
 import { Demotion, type DemotionOptions } from './deadman-demotion.ts';
 import { DeadmanProcess } from './deadman-process.ts';
 import { endJobs, GONE_WAIT, readDeadmanIdentity, untilGone } from './deadman-result.ts';
@@ -40,6 +41,8 @@ export interface DeadmanOptions extends Omit<DemotionOptions, 'directory' | 'sel
   readonly hasWatchdog?: boolean;
   readonly clock: Pick<Clock, 'now'>;
   readonly log: SentenceLog;
+  /** Writes the other files of the state directory again if they are missing. Returns whether the record was. */
+  readonly restoreOthers?: () => boolean;
   /** The program to run instead of koi-deadman, for tests. */
   readonly program?: string;
 }
@@ -53,6 +56,8 @@ export class Deadman {
   #process: DeadmanProcess | undefined;
   /** How many koi-deadmen were appointed. */
   #count = 0;
+  /** The last texts of the files `runner` and `watch`, by their names. */
+  readonly #texts = new Map<string, string>();
   /** The timer for the next check of koi-deadman. */
   #checkTimer: NodeJS.Timeout | undefined;
   #services: readonly WatchedService[] | undefined;
@@ -89,7 +94,7 @@ export class Deadman {
    */
   async open(): Promise<void> {
     const { demoteGrace, log, stateDirectory } = this.#options;
-    mkdirSync(this.#directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
+    makeDirectory(this.#directory);
     this.#lease = { ...this.#lease, ...readLease(stateDirectory) };
     const { epoch } = this.#lease;
     const acting = () => this.#demotion.actingIn(epoch);
@@ -126,7 +131,7 @@ export class Deadman {
     this.#services = services;
     // A service was found promoted without a lease. This process found it first, so it demotes it.
     if (isNeeded && !maintenance && uptime() >= end) this.claim(epoch);
-    writeText(join(this.#directory, 'watch'), watchText(services, fence));
+    this.#write('watch', watchText(services, fence));
     this.#process?.say('watch');
     if (!isNeeded) this.#demotion.release(epoch);
     return this.#demotion.isFree(epoch);
@@ -143,7 +148,7 @@ export class Deadman {
     if (update.epoch > earlier) this.#demotion.release(earlier);
     this.#lease = { ...update, end };
     // koi-deadman creates this file too. The watchdog is then off for the rest of that epoch.
-    if (update.isDown) writeFileSync(this.#downFile(update.epoch), '', { mode: STATE_FILE_MODE });
+    if (update.isDown) this.#writeDown();
     this.#writeLease();
     if (update.epoch > earlier) rmSync(this.#downFile(earlier), { force: true });
     this.#process?.say('lease');
@@ -170,6 +175,7 @@ export class Deadman {
 
   /** Leaves koi-deadman running when this process ends. It acts when the lease ends. */
   detach(): void {
+    this.#restore();
     this.#stop();
     this.#process?.leave();
   }
@@ -181,6 +187,40 @@ export class Deadman {
 
   #downFile(epoch: number): string {
     return join(this.#directory, `down.${epoch}`);
+  }
+
+  #writeDown(): void {
+    makeDirectory(this.#directory);
+    writeFileSync(this.#downFile(this.#lease.epoch), '', { mode: STATE_FILE_MODE });
+  }
+
+  #write(name: 'runner' | 'watch', text: string): void {
+    writeText(join(this.#directory, name), text);
+    this.#texts.set(name, text);
+  }
+
+  /**
+   * Writes the files again that somebody has removed from the state directory. koi-deadman and koi-watchdog remember
+   * what they have read, but their successors and the next koi-runner need the files.
+   */
+  #restore(): void {
+    const { log, restoreOthers, stateDirectory } = this.#options;
+    const pathOf = (name: string) => join(this.#directory, name);
+    try {
+      // koi-watchdog must not find promoted services without their lease, or without the end of their takedown.
+      if (this.#lease.isDown && !existsSync(this.#downFile(this.#lease.epoch))) this.#writeDown();
+      if (!existsSync(pathOf('lease'))) this.#writeLease();
+      const restored = [...this.#texts].map(([name, text]) => restoreText(pathOf(name), text));
+      const { identity, armed } = this.#process ?? {};
+      if (identity && armed) restoreText(pathOf('pid'), `${identity.pid} ${identity.start}\n`);
+      if (restoreOthers?.() || restored.includes(true))
+        log.warn(
+          `files were removed from ${stateDirectory}, and koi-runner has written them again: ` +
+            'exclude that directory from cleanup jobs',
+        );
+    } catch (error) {
+      log.error(`missing files in ${stateDirectory} cannot be written again: ${messageOf(error)}`);
+    }
   }
 
   #writeLease(): void {
@@ -195,7 +235,7 @@ export class Deadman {
   #appoint(): readonly string[] {
     this.#count += 1;
     const appointment = [String(this.#self.pid), this.#self.start, String(this.#count)];
-    writeText(join(this.#directory, 'runner'), `${appointment.join(' ')}\n`);
+    this.#write('runner', `${appointment.join(' ')}\n`);
     return appointment;
   }
 
@@ -220,6 +260,7 @@ export class Deadman {
 
   /** Checks that koi-deadman answers. Starts one if none runs, and kills one that stays silent. */
   #checkProcess(): void {
+    this.#restore();
     const process = this.#process;
     if (process === undefined || process.over) {
       this.#start(this.#appoint());
@@ -237,6 +278,7 @@ export class Deadman {
   #onExit(process: DeadmanProcess, how: string): void {
     if (this.#closed || process !== this.#process) return;
     this.#options.log.error(`koi-deadman is not running: ${how}`);
+    this.#restore();
     const appointment = this.#appoint();
     endJobs(this.#directory);
     // If it has died during a demotion, this process continues that, before there is another koi-deadman.

@@ -2,6 +2,8 @@
 // devices.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@koi/lib/base/until.fixture';
 import { uptime } from '@koi/lib/loop/uptime';
@@ -72,6 +74,15 @@ for (const [when, bringAbout] of Object.entries(HARMLESS)) {
     await until(() => stage.output.endsWith('idle 1000\n'));
   });
 }
+
+test('W1: removed files do not stop the timer, but the end of the takedown does', async (t) => {
+  const { stage } = await armed(t);
+  rmSync(join(stage.directory, 'deadman'), { recursive: true });
+  await sleep(500);
+  t.not(stage.expiry, undefined);
+  stage.write('down.1', '');
+  await until(() => stage.expiry === undefined);
+});
 
 test('W1: the takedown of an earlier epoch does not stop the timer', async (t) => {
   const { stage } = await armed(t);

@@ -126,6 +126,17 @@ export function allProcesses(): readonly number[] {
 }
 
 /**
+ * Finds the running scripts with this process name that have `argument` on their command line. The name is compared
+ * first, since reading the command line of a process that waits for a disk may block.
+ */
+export function findScripts(name: string, argument: string): readonly ProcessState[] {
+  return allProcesses()
+    .filter((pid) => readText(`/proc/${pid}/comm`) === `${name}\n`)
+    .filter((pid) => readText(`/proc/${pid}/cmdline`).split('\0').includes(argument))
+    .flatMap((pid) => readProcess(pid) ?? []);
+}
+
+/**
  * Returns the pids of the running members of a process group, without zombies. `among` lists the processes to examine,
  * by default all.
  */

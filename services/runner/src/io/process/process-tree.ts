@@ -1,8 +1,6 @@
 // Tracks the processes of a service: everything that its scripts have left running. Cgroups find all of them
 // (cgroup.ts). Without cgroups this file tracks process groups, which miss processes with their own session.
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
 import {
   allProcesses,
   isGroupOf,
@@ -11,7 +9,7 @@ import {
   parseIdentity,
   signalGroup,
 } from './living-process.ts';
-import { fileNameOf, readText, writeText } from './text-file.ts';
+import { fileNameOf, makeDirectory, readText, restoreText, writeText } from './text-file.ts';
 
 /** Where another program finds the processes of a service. */
 export type ServiceTree =
@@ -30,6 +28,8 @@ export interface ProcessTrees {
   processesOf(service: string): readonly number[];
   /** Kills all current processes. Returns a function that checks whether they are gone. */
   kill(service: string): () => boolean;
+  /** Writes its files again if somebody has removed them. Absent if the kernel tracks the processes. */
+  restore?(): void;
   /** Removes the cgroups of a service without processes. */
   tidy?(service: string): void;
   close?(): void;
@@ -41,10 +41,12 @@ export interface ProcessTrees {
  */
 export class GroupTrees implements ProcessTrees {
   readonly #directory: string;
+  /** The texts that this process has last written, by their files. */
+  readonly #texts = new Map<string, string>();
 
   constructor(directory: string) {
     this.#directory = directory;
-    mkdirSync(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
+    makeDirectory(directory);
   }
 
   treeOf(service: string): ServiceTree {
@@ -58,7 +60,13 @@ export class GroupTrees implements ProcessTrees {
   began(service: string, leader: ProcessIdentity): void {
     const others = this.#groupsOf(service).filter(({ pid }) => pid !== leader.pid);
     const lines = [...others, leader].map(({ pid, start }) => `${pid} ${start}\n`);
-    writeText(join(this.#directory, fileNameOf(service)), lines.join(''));
+    const file = join(this.#directory, fileNameOf(service));
+    this.#texts.set(file, lines.join(''));
+    writeText(file, lines.join(''));
+  }
+
+  restore(): void {
+    for (const [file, text] of this.#texts) restoreText(file, text);
   }
 
   processesOf(): readonly number[] {
@@ -74,7 +82,8 @@ export class GroupTrees implements ProcessTrees {
 
   /** The groups that still have processes. */
   #groupsOf(service: string): readonly ProcessIdentity[] {
-    const text = readText(join(this.#directory, fileNameOf(service)));
+    const file = join(this.#directory, fileNameOf(service));
+    const text = readText(file) || (this.#texts.get(file) ?? '');
     const leaders = text.split('\n').map(parseIdentity);
     return leaders.filter((leader) => leader !== undefined).filter(isGroupOf);
   }

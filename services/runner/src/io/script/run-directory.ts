@@ -1,15 +1,15 @@
 // Stores everything about a running script in the state directory, so that the next koi-runner can take it
 // over: one directory with the order, the wrapper's process, and how the script ended.
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
+import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import { uptime } from '@koi/lib/loop/uptime';
 import type { Action } from '../../core/facts/service-definition.ts';
 import { type ProcessIdentity, parseIdentity } from '../process/living-process.ts';
-import { readText } from '../process/text-file.ts';
+import { makeDirectory, readText } from '../process/text-file.ts';
 import { orderText, type ScriptPlan } from './script-wrapper.ts';
 
 /** The description of one run of a script, as its file `order` stores it. */
@@ -31,6 +31,7 @@ const GIVEN_UP = 'given up\n';
 export class RunDirectory {
   readonly path: string;
   readonly order: RunOrder;
+  #wrapper: ProcessIdentity | undefined;
   #exit: string | undefined;
 
   constructor(path: string, order: RunOrder) {
@@ -40,8 +41,15 @@ export class RunDirectory {
 
   /** The wrapper, which leads the script's process group. Undefined if it has not started the script. */
   get wrapper(): ProcessIdentity | undefined {
+    if (this.#wrapper !== undefined) return this.#wrapper;
     const said = readText(join(this.path, 'pid'));
-    return said.endsWith('\n') ? parseIdentity(said) : undefined;
+    if (said.endsWith('\n')) this.#wrapper = parseIdentity(said);
+    return this.#wrapper;
+  }
+
+  /** Whether somebody has removed its files before the wrapper could record an exit code. */
+  get isLost(): boolean {
+    return !/^\d+$/.test(this.exit ?? '') && !existsSync(join(this.path, 'order'));
   }
 
   /**
@@ -80,7 +88,7 @@ export class RunDirectories {
 
   constructor(directory: string) {
     this.#directory = directory;
-    mkdirSync(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
+    makeDirectory(directory);
   }
 
   /** Stores an order, before a wrapper gets it. */
@@ -98,7 +106,7 @@ export class RunDirectories {
     // Run numbers repeat after a record was lost, and for a call that a script has to finish.
     const path = join(this.#directory, `${randomUUID()}-${order.run}`);
     const created = new RunDirectory(path, order);
-    mkdirSync(path, { mode: STATE_DIRECTORY_MODE });
+    makeDirectory(path);
     try {
       const mode = STATE_FILE_MODE;
       writeFileSync(join(path, 'begin'), begin, { mode });

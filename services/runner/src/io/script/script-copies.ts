@@ -122,7 +122,7 @@ export class ScriptCopies {
   /** Replaces the copy in `target` if the files have changed. */
   async #store(target: string, files: readonly CopiedFile[], entry: FolderEntry): Promise<void> {
     const version = versionOf(files);
-    if (version === (this.#copied.get(target) ?? 'unknown')) return;
+    if (version === this.#copied.get(target) && existsSync(join(target, MARK))) return;
     const next = `${target}.new`;
     const foreign = [target, next].find((path) => existsSync(path) && !isCopyDirectory(path));
     if (foreign !== undefined)

@@ -2,16 +2,16 @@
 // would break at the end of koi-runner, and end the daemons that a script has left running. A FIFO waits for its next
 // reader.
 import { spawnSync } from 'node:child_process';
-import { closeSync, constants, existsSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, readlinkSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
+import { GONE, unless } from '@koi/lib/base/files';
 import { ACTIONS } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
-import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import type { Action } from '../../core/facts/service-definition.ts';
-import { fileNameOf } from '../process/text-file.ts';
+import { fileNameOf, makeDirectory } from '../process/text-file.ts';
 
 /** Characters kept of each line that a script prints. */
 export const LINE_MAX = 4_096;
@@ -88,6 +88,8 @@ export class ServiceOutput {
   readonly #log: Pick<SentenceLog, 'info'>;
   /** The open FIFOs, by path. */
   readonly #sockets = new Map<string, Socket>();
+  /** The open FIFOs that somebody has removed. Daemons still write to them, and would block without a reader. */
+  readonly #removed = new Set<Socket>();
   readonly #outputs = new Map<string, ScriptOutput>();
   /** The last lines, by path. */
   readonly #last = new Map<string, readonly string[]>();
@@ -95,7 +97,7 @@ export class ServiceOutput {
   constructor(directory: string, log: Pick<SentenceLog, 'info'>) {
     this.#directory = directory;
     this.#log = log;
-    mkdirSync(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
+    makeDirectory(directory);
   }
 
   /** Returns the FIFO of a script. It exists from now on, and is read. */
@@ -104,9 +106,23 @@ export class ServiceOutput {
     const isThere = existsSync(path);
     if (isThere && this.#sockets.has(path)) return path;
     if (!isThere) makeFifos([path]);
-    this.#sockets.get(path)?.destroy();
-    this.#read(path, action, this.#newOutput(service, action));
+    const removed = this.#sockets.get(path);
+    if (removed !== undefined) this.#removed.add(removed);
+    this.#sockets.set(path, this.#read(path, action, this.#newOutput(service, action)));
     return path;
+  }
+
+  /** Reads the removed FIFOs to which these processes of a service still write, by way of their open files. */
+  recover(service: string, processes: readonly number[]): void {
+    const byLink = new Map(ACTIONS.map((one) => [`${this.#pathOf(service, one)} (deleted)`, one]));
+    for (const output of processes.map((pid) => `/proc/${pid}/fd/1`)) {
+      unless([...GONE, 'EACCES', 'ESRCH'], () => {
+        const action = byLink.get(readlinkSync(output));
+        if (action === undefined) return;
+        const log = new ScriptOutput((line) => this.#log.info(line, { service, action }));
+        this.#removed.add(this.#read(output, action, log));
+      });
+    }
   }
 
   /** Logs a text of a resident agent as if the script had printed it, even if that script has never run. */
@@ -150,7 +166,7 @@ export class ServiceOutput {
 
   /** Stops reading. Writers do not notice that until the FIFO is full. */
   close(): void {
-    for (const socket of this.#sockets.values()) socket.destroy();
+    for (const socket of [...this.#sockets.values(), ...this.#removed]) socket.destroy();
     this.#sockets.clear();
   }
 
@@ -158,12 +174,11 @@ export class ServiceOutput {
     return join(this.#directory, `${fileNameOf(service)}.${action}`);
   }
 
-  #read(path: string, action: Action, output: ScriptOutput): void {
+  #read(path: string, action: Action, output: ScriptOutput): Socket {
     const { O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
     const fd = openSync(path, O_RDONLY | O_NONBLOCK);
     // Late output does not keep this program running.
     const socket = new Socket({ fd, readable: true, writable: false }).unref();
-    this.#sockets.set(path, socket);
     // While this process is a writer too, the FIFO does not end after each status, and need not be opened again. Its
     // end only matters for an unfinished line.
     const writers = action === 'status' ? [openSync(path, O_WRONLY | O_NONBLOCK)] : [];
@@ -181,15 +196,19 @@ export class ServiceOutput {
     socket.on('error', () => {});
     socket.once('end', () => {
       output.end();
+      if (this.#removed.delete(socket)) return;
       // The FIFO must be opened again before it is closed here. If no process has it open, output of the next
       // script is lost.
-      if (existsSync(path)) this.#read(path, action, output);
+      if (existsSync(path)) this.#sockets.set(path, this.#read(path, action, output));
+      else this.#sockets.delete(path);
     });
+    return socket;
   }
 }
 
 /** Creates FIFOs with mode 600, and throws if that fails. It runs mkfifo, since Node has no function for this. */
 export function makeFifos(paths: readonly string[]): void {
+  for (const directory of new Set(paths.map(dirname))) makeDirectory(directory);
   const { error, stderr } = spawnSync('mkfifo', ['-m', '600', ...paths], { encoding: 'utf8' });
   if (error !== undefined) throw new Error(`cannot run mkfifo: ${error.message}`);
   if (stderr !== '') throw new Error(stderr.trim());

@@ -5,7 +5,6 @@ import {
   existsSync,
   type FSWatcher,
   lstatSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -15,8 +14,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
-import { fileNameOf, readText, writeText } from '../process/text-file.ts';
+import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
+import { fileNameOf, makeDirectory, readText, writeText } from '../process/text-file.ts';
 import type { CheckedReport } from '../reports/report-check.ts';
 import { ASK } from '../reports/report-directory.ts';
 import { parseReportTexts } from '../reports/report-texts.ts';
@@ -46,12 +45,26 @@ export class ScriptReportFiles {
   readonly #directory: string;
   readonly #names = new Map<string, string>();
   #watcher: FSWatcher | undefined;
+  #onAsk: ((service: string) => void) | undefined;
   /** D16: the services that should have the file `alone`. */
   #alone: readonly string[] = [];
 
   constructor(stateDirectory: string) {
     this.#directory = join(stateDirectory, 'tell');
-    mkdirSync(join(this.#directory, ASK), { recursive: true, mode: STATE_DIRECTORY_MODE });
+    makeDirectory(join(this.#directory, ASK));
+  }
+
+  /** Creates the directories and files again that somebody has removed, for these services or for all. */
+  restore(services: Iterable<string> = this.#names.values()): void {
+    if (!existsSync(join(this.#directory, ASK))) {
+      makeDirectory(join(this.#directory, ASK));
+      if (this.#onAsk !== undefined) this.listen(this.#onAsk);
+    }
+    for (const service of services) {
+      const directory = this.directoryOf(service);
+      if (!existsSync(join(directory, HEALTH))) prepare(directory);
+      if (this.#alone.includes(service)) this.#createAlone(service);
+    }
   }
 
   /** The directory to which the scripts of a service write. */
@@ -59,9 +72,7 @@ export class ScriptReportFiles {
     const name = fileNameOf(service);
     const directory = join(this.#directory, name);
     if (!this.#names.has(name)) {
-      mkdirSync(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
-      // A script of the previous koi-runner may have written to it already.
-      ensureFile(join(directory, HEALTH), 'a');
+      prepare(directory);
       this.#names.set(name, service);
     }
     return directory;
@@ -176,6 +187,8 @@ export class ScriptReportFiles {
 
   /** Calls `onAsk` with each service that asks for its status script. */
   listen(onAsk: (service: string) => void): void {
+    this.#watcher?.close();
+    this.#onAsk = onAsk;
     const directory = join(this.#directory, ASK);
     const takeRequests = (): void => {
       for (const name of namesIn(directory)) {
@@ -195,6 +208,13 @@ export class ScriptReportFiles {
   close(): void {
     this.#watcher?.close();
   }
+}
+
+/** Creates the directory to which the scripts of a service write. */
+function prepare(directory: string): void {
+  makeDirectory(directory);
+  // A script of the previous koi-runner may have written to it already.
+  ensureFile(join(directory, HEALTH), 'a');
 }
 
 /** Creates a file if it is missing. With the flag `w` it is also emptied. */

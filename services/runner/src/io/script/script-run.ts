@@ -26,6 +26,9 @@ const NAMED_WITHIN: Duration = 10;
 /** The end of a script whose wrapper has recorded nothing. */
 const UNSEEN_END: ScriptEnd = { kind: 'unknown', reason: 'its wrapper was killed' };
 
+/** The end of a script whose files were removed while it ran. That is no failure of its service. */
+const LOST_END: ScriptEnd = { kind: 'unknown', reason: 'its files were removed' };
+
 export interface ScriptRunOptions {
   readonly directory: RunDirectory;
   readonly state: Pick<ScriptState, 'reportFiles' | 'trees' | 'wrappers'>;
@@ -165,7 +168,8 @@ export class ScriptRun {
     this.#cancelLimit();
     clearTimeout(this.#timer);
     const isRecorded = this.directory.exit !== undefined;
-    const end = this.#reason ?? (isRecorded ? undefined : unrecorded);
+    const own = isRecorded ? undefined : unrecorded;
+    const end = this.#reason ?? (this.directory.isLost ? LOST_END : own);
     if (end === undefined || this.#group === undefined) {
       this.#finish(end);
       return;

@@ -8,7 +8,7 @@ import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { CgroupTrees } from '../process/cgroup.ts';
 import { openCgroupPlace } from '../process/cgroup-place.ts';
 import { GroupTrees, type ProcessTrees } from '../process/process-tree.ts';
-import { readText } from '../process/text-file.ts';
+import { readText, restoreText } from '../process/text-file.ts';
 import { removeEarlierBoot } from './boot-cleanup.ts';
 import { RunDirectories } from './run-directory.ts';
 import { ScriptCopies } from './script-copies.ts';
@@ -47,7 +47,16 @@ export function openScriptState(options: ScriptStateOptions) {
   const trees = openTrees(options, join(home, 'groups'));
   const wrappers = new WrapperPool(installWrapper(stateDirectory), trees);
   const copies = new ScriptCopies(path('copies'), log);
-  return { output, runs, trees, wrappers, copies, reportFiles: new ScriptReportFiles(home) };
+  const reportFiles = new ScriptReportFiles(home);
+  // The next koi-runner needs these two to find the scripts and the processes of this boot.
+  const marks = ['boot', 'cgroup'].map(path).map((file) => ({ file, text: readText(file) }));
+  /** Creates again what somebody has removed, unless its next use does that. */
+  const restore = (): void => {
+    for (const { file, text } of marks) if (text !== '') restoreText(file, text);
+    trees.restore?.();
+    reportFiles.restore();
+  };
+  return { output, runs, trees, wrappers, copies, reportFiles, restore };
 }
 
 /** Tracks the services' processes by cgroups, or with a warning by process groups if cgroups cannot be used. */

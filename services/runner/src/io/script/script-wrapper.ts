@@ -2,7 +2,7 @@
 // script as its child, and records how it ended. It survives koi-runner, so that this record is not lost.
 import { join } from 'node:path';
 import { quotePath } from '@koi/lib/base/quote-path';
-import { writeText } from '../process/text-file.ts';
+import { restoreText, writeText } from '../process/text-file.ts';
 import { wrapperTexts } from './wrapper-files.ts';
 
 /** The exit code of a wrapper that could not enter its cgroup, or whose order was cancelled. */
@@ -34,6 +34,11 @@ export function installWrapper(stateDirectory: string): string {
   // The file is replaced, not overwritten, because a shell reads its text while it runs.
   writeText(file, wrapperTexts().wrapper);
   return file;
+}
+
+/** Writes the wrapper again if somebody has removed it. */
+export function restoreWrapper(file: string): void {
+  restoreText(file, wrapperTexts().wrapper);
 }
 
 /**

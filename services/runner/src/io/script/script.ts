@@ -13,6 +13,7 @@ import type { ScriptEnd, ScriptEvent, ScriptReport } from '../../core/facts/inpu
 import { CgroupTrees } from '../process/cgroup.ts';
 import { killNamedCgroups } from '../process/cgroup-place.ts';
 import { hasLease, leaseDirectoryOf, readLease } from '../process/lease-file.ts';
+import { killLiving } from '../process/living-process.ts';
 import { whenGone } from '../process/when-gone.ts';
 import type { CheckedReport } from '../reports/report-check.ts';
 import { writeDataFile } from '../reports/report-directory.ts';
@@ -79,6 +80,7 @@ export class ScriptRunner {
     const { output, trees, wrappers } = this.state;
     const { added, absent } = this.plans.place(entries);
     output.add(added);
+    for (const service of added) output.recover(service, trees.processesOf(service));
     wrappers.prepare(entries.map(({ name }) => name));
     const busy = new Set([...this.#scripts, ...this.#calls].map(({ order }) => order.service));
     for (const service of absent) {
@@ -94,6 +96,7 @@ export class ScriptRunner {
       const plan = this.plans.planOf(service, action, environment);
       if (plan === undefined) throw new Error('it is not in the services directory');
       this.#refuseUnsafe({ service, action });
+      this.state.reportFiles.restore([service]);
       // D16: a report that is left over from an earlier promotion must not count for this one.
       if (action === 'promote') this.state.reportFiles.takeStall(service);
       const place = { kind: plan.kind, directory: plan.directory, file: plan.file };
@@ -159,7 +162,9 @@ export class ScriptRunner {
   /** Takes over the scripts of an earlier process, and repeats its calls. Those that are not in `known` are ended. */
   adopt(known: readonly KnownScript[]): void {
     const missing = new Map(known.map((script) => [script.run, script]));
-    for (const directory of this.state.runs.found()) {
+    const found = this.state.runs.found();
+    this.#killUnrecorded(found);
+    for (const directory of found) {
       const { run, service, action } = directory.order;
       const asked = missing.get(run);
       const isKnown = asked?.service === service && asked.action === action;
@@ -200,6 +205,15 @@ export class ScriptRunner {
     this.detach();
     await gone;
     this.state.trees.close?.();
+  }
+
+  /** Kills the scripts of an earlier process whose files are gone. One might promote a service after its demotion. */
+  #killUnrecorded(found: readonly RunDirectory[]): void {
+    for (const wrapper of this.state.wrappers.findBusy()) {
+      if (found.some((directory) => directory.wrapper?.pid === wrapper.pid)) continue;
+      this.#options.log.warn(`koi-runner has no record of the script ${wrapper.pid}: killing it`);
+      killLiving(wrapper, 'group');
+    }
   }
 
   /** Runs `work`. If it throws, reports that the script has not started. */

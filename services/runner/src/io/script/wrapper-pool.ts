@@ -6,11 +6,14 @@ import type { Duration } from '@koi/lib/base/time';
 import { besideDeadman } from '../process/deadman-program.ts';
 import {
   findLiving,
+  findScripts,
   livingMembers,
   type ProcessIdentity,
   readProcess,
 } from '../process/living-process.ts';
 import type { ProcessTrees } from '../process/process-tree.ts';
+import { readText } from '../process/text-file.ts';
+import { restoreWrapper } from './script-wrapper.ts';
 import { wrapperTexts } from './wrapper-files.ts';
 
 /** The pause between two wrappers that are started in advance, because each blocks the event loop for milliseconds. */
@@ -162,7 +165,15 @@ export class WrapperPool {
     await Promise.all(wrappers.map(({ end }) => end));
   }
 
+  /** Asks the kernel for the wrappers that are running a script. Call it before this pool has run any. */
+  findBusy(): readonly ProcessIdentity[] {
+    return findScripts('sh', this.#file).filter(
+      ({ pid, group }) => pid === group && readText(`/proc/${pid}/task/${pid}/children`) !== '',
+    );
+  }
+
   #start(service: string, isUrgent: boolean): Wrapper {
+    restoreWrapper(this.#file);
     return new Wrapper(this.#file, this.#trees.entranceOf(service), service, isUrgent);
   }
 
