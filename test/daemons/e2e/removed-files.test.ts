@@ -3,6 +3,7 @@
 
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { scriptsRunIn } from '../cluster/overlap.ts';
@@ -30,6 +31,11 @@ async function cleanUp(host: string): Promise<void> {
 
 test.serial('the master keeps its role, also through a restart of koi-runner', async (t) => {
   const { master, epoch } = await cluster.untilSettled();
+  await cluster.until('its last promote has ended', ({ runners }) =>
+    runners.every(({ services }) =>
+      services.every(({ state }) => state !== ServiceState.PROMOTING),
+    ),
+  );
   const host = cluster.host(master);
   const since = host.signal('runner', 'SIGCONT');
   await cleanUp(master);

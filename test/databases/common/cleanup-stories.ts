@@ -2,6 +2,8 @@
 // never take writes at once, and must become ready again by itself.
 import { globSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Database, Servers } from './database.ts';
 import { DatabaseCluster } from './database-cluster.ts';
 import { survive, untilWritable } from './failover-stories.ts';
@@ -42,7 +44,12 @@ export function testCleanups<Own extends Servers>(database: Database<Own>): void
       cleanUp(cluster, master);
       await untilRestored(master);
     });
-    t.is((await cluster.untilSettled()).epoch, epoch);
+    // The checks from before the removal must not count.
+    await sleep(5_000);
+    const ready = await cluster.untilSettled(
+      ({ verdict }) => verdict?.state === VerdictState.READY,
+    );
+    t.is(ready.epoch, epoch);
     t.is(cluster.servers.processOf(master), server);
   });
 

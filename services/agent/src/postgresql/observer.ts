@@ -121,6 +121,7 @@ export class PostgresObserver {
     const instance = this.#instance;
     const { run } = instance;
     const { postmaster } = instance;
+    if (postmaster !== undefined) run.restoreNotesOf(postmaster.id, instance.invocation.isPromoted);
     const view = await this.#viewOf(postmaster, timeout, isThorough);
     const { server, serverStatus } = view;
     if (server.kind === 'standby' || (server.kind === 'silent' && server.standby))
@@ -138,7 +139,8 @@ export class PostgresObserver {
       isThorough &&
       server.kind !== 'stopped' &&
       data.mark.state !== 'none' &&
-      run.has('postgresql.conf');
+      // If somebody has removed that file, a chore writes it again.
+      (run.has('postgresql.conf') || serverStatus?.file === run.pathOf('postgresql.conf'));
     if (isTended) await this.#probe(server, facts);
     const reachesMaster = this.#probes.peer(instance.invocation.master?.name) !== undefined;
     const choreFacts = { ...facts, reachesMaster, isConsistent: this.#isConsistent };

@@ -3,6 +3,7 @@
 import * as v from 'valibot';
 import { BootFiles } from '../../io/boot-files.ts';
 import { keepingLastResult } from '../../io/last-result.ts';
+import { processText } from '../../io/server-processes.ts';
 import { isOn } from '../core/configuration-facts.ts';
 import type { ServerSettings } from '../core/server-settings.ts';
 
@@ -102,6 +103,19 @@ export class RunFiles extends BootFiles<RunFile> {
   /** The settings on the command line of the server that koi has last started. */
   get commandLine(): ServerSettings {
     return commandLineIn(this.read('settings'));
+  }
+
+  /**
+   * Notes again that koi has started a running server, after somebody has removed the files. Its command line shows
+   * that. A standby does not count as koi's any more, since only a restart makes its other files agree with it.
+   */
+  restoreNotesOf(server: number, isPrimary: boolean): void {
+    if (this.has('settings')) return;
+    const words = processText(server, 'cmdline').split('\0');
+    const lines = words.filter((_, index) => words[index - 1] === '-c');
+    if (!lines.includes(`config_file=${this.pathOf('postgresql.conf')}`)) return;
+    if (isPrimary) this.write('up');
+    this.write('settings', `${lines.join('\n')}\n`);
   }
 
   get flags(): Readonly<Flags> {

@@ -17,7 +17,7 @@ import type { LeaseUpdate } from '../../core/facts/effect.ts';
 import { findDeadmanProgram } from '../process/deadman-program.ts';
 import { leaseDirectoryOf, readLease } from '../process/lease-file.ts';
 import { killLiving, ownIdentity } from '../process/living-process.ts';
-import { makeDirectory, restoreText, writeText } from '../process/text-file.ts';
+import { makeDirectory, readText, restoreText, writeText } from '../process/text-file.ts';
 import { Demotion, type DemotionOptions } from './deadman-demotion.ts';
 import { DeadmanProcess } from './deadman-process.ts';
 import { endJobs, GONE_WAIT, readDeadmanIdentity, untilGone } from './deadman-result.ts';
@@ -56,7 +56,7 @@ export class Deadman {
   #process: DeadmanProcess | undefined;
   /** How many koi-deadmen were appointed. */
   #count = 0;
-  /** The last texts of the files `runner` and `watch`, by their names. */
+  /** The last texts of the files `runner`, `pid` and `watch`, by their names. */
   readonly #texts = new Map<string, string>();
   /** The timer for the next check of koi-deadman. */
   #checkTimer: NodeJS.Timeout | undefined;
@@ -211,8 +211,9 @@ export class Deadman {
       if (this.#lease.isDown && !existsSync(this.#downFile(this.#lease.epoch))) this.#writeDown();
       if (!existsSync(pathOf('lease'))) this.#writeLease();
       const restored = [...this.#texts].map(([name, text]) => restoreText(pathOf(name), text));
-      const { identity, armed } = this.#process ?? {};
-      if (identity && armed) restoreText(pathOf('pid'), `${identity.pid} ${identity.start}\n`);
+      // koi-deadman writes this file itself, before its first answer.
+      const pid = this.#process?.answered && !this.#texts.has('pid') ? readText(pathOf('pid')) : '';
+      if (pid !== '') this.#texts.set('pid', pid);
       if (restoreOthers?.() || restored.includes(true))
         log.warn(
           `files were removed from ${stateDirectory}, and koi-runner has written them again: ` +
@@ -234,6 +235,7 @@ export class Deadman {
    */
   #appoint(): readonly string[] {
     this.#count += 1;
+    this.#texts.delete('pid');
     const appointment = [String(this.#self.pid), this.#self.start, String(this.#count)];
     this.#write('runner', `${appointment.join(' ')}\n`);
     return appointment;
