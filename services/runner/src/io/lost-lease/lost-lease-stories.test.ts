@@ -275,8 +275,9 @@ for (const [what, story] of Object.entries(stories)) {
       for (const [name, fate] of Object.entries(fates)) t.is(account.fates[name], fate, log);
       const left = Object.keys(account.fates).filter((name) => account.fates[name] === 'left');
       t.true(left.every((name) => fates[name] === 'left') || story.needsDeadman, log);
-      // If the state directory was emptied, koi-deadman has nothing left to do, and ends.
-      t.is(isWatched, by === 'koi-deadman' && !story.needsDeadman);
+      // If the state directory was emptied, koi-deadman has nothing left to do, and ends. But a living koi-runner
+      // writes the files again, and keeps it.
+      t.is(isWatched, (by === 'koi-deadman') !== (story.needsDeadman === true));
     });
   }
 }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { definition } from '../../core/runner-core.fixture.ts';
+import { readText } from '../process/text-file.ts';
 import { RunnerStage } from '../runner-stage.fixture.ts';
 import { ScriptCopies } from './script-copies.ts';
 import { ScriptPlans } from './script-plan.ts';
@@ -49,6 +50,8 @@ test.serial(
     stage.write('web/settings', 'port=81\n', 0o644);
     stage.write('web/stop', '#!/bin/sh\n. ./settings\necho "closes port $port, $KOI_IS_REMOVED"\n');
     await stage.line(/web: its scripts have changed/);
+    const copy = (name: string) => readText(join(stage.services, '../state/copies/web', name));
+    await stage.holds('the new copy', () => copy('settings') !== '' && /port/.test(copy('stop')));
     await removeFromMaster(stage);
     t.truthy(await stage.line(/^closes port 81, 1$/));
   },
