@@ -9,9 +9,11 @@ import type { CallSettings } from '../io/call-settings.ts';
 import { forgetCopies } from '../io/copy-count.ts';
 import { futureRealPathOf, makeDirectory } from '../io/data-directory.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
+import { DiskRecovery, withDiskErrors } from '../io/disk-recovery.ts';
 import { readUnit } from '../io/server-unit.ts';
 import { newRole, withMark } from './core/role-text.ts';
 import type { MysqlStep } from './core/rules.ts';
+import { recoveringMysql } from './disk-errors.ts';
 import { MysqlObserver } from './observer.ts';
 import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
 import { MysqlInstance } from './server/instance.ts';
@@ -40,6 +42,7 @@ import { endAllServers, stopServer } from './steps/stop-server.ts';
 interface Parts {
   readonly server: MysqlServer;
   readonly observer: MysqlObserver;
+  readonly recovery: DiskRecovery;
 }
 
 class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
@@ -69,16 +72,20 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
   async assign(invocation: Invocation, settings: CallSettings): Promise<void> {
     if (this.#parts === undefined) {
       const server = this.#open(invocation, settings);
-      this.#parts = { server, observer: new MysqlObserver(server) };
+      const recovery = new DiskRecovery(server.instance.agent, recoveringMysql(server.instance));
+      this.#parts = { server, observer: new MysqlObserver(server), recovery };
     }
     const { instance } = this.#parts.server;
     instance.assign(invocation, settingsIn(settings));
     instance.run.reserveRoom();
     if (instance.data === '') await instance.findPlaces();
+    void this.#parts.recovery.tend(invocation);
   }
 
-  observe(timeout: Duration, isThorough: boolean): Promise<CommonSnapshot> {
-    return this.#assigned.observer.observe(timeout, isThorough);
+  async observe(timeout: Duration, isThorough: boolean): Promise<CommonSnapshot> {
+    const { server, observer, recovery } = this.#assigned;
+    const snapshot = await observer.observe(timeout, isThorough);
+    return await withDiskErrors(recovery, snapshot, server.instance.invocation, isThorough);
   }
 
   async dryRun(task: Task): Promise<void> {

@@ -7,10 +7,12 @@ import { POSTGRESQL_SETTINGS } from '../io/agent-settings.ts';
 import { type CallSettings, settingsOf } from '../io/call-settings.ts';
 import { forgetCopies } from '../io/copy-count.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
+import { DiskRecovery, withDiskErrors } from '../io/disk-recovery.ts';
 import { writeMark } from '../io/mark-file.ts';
 import { readUnit } from '../io/server-unit.ts';
 import { now } from '../io/waiting.ts';
 import type { PostgresSnapshot, PostgresStep } from './core/situation.ts';
+import { recoveringPostgres } from './disk-errors.ts';
 import { dryRun } from './dry-run.ts';
 import { type Observation, PostgresObserver } from './observer.ts';
 import { PostgresProbes } from './probes.ts';
@@ -32,10 +34,16 @@ import { checkHost, checkTakeover, disableDebianStart, otherManager } from './st
 import { tidyWalOfStandby } from './steps/tidy-wal.ts';
 import { endBlockingQueries } from './steps/unblock-replay.ts';
 
+interface Parts {
+  readonly instance: Instance;
+  readonly observer: PostgresObserver;
+  readonly recovery: DiskRecovery;
+}
+
 export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findings> {
   readonly #agent: Agent;
   readonly #run: RunFiles;
-  #parts: { readonly instance: Instance; readonly observer: PostgresObserver } | undefined;
+  #parts: Parts | undefined;
   /**
    * The observation that has started last. A step must use its own observation, while an interrupted one may end later.
    */
@@ -51,7 +59,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
     return pidFileOf(this.#assigned.instance.data);
   }
 
-  get #assigned(): { readonly instance: Instance; readonly observer: PostgresObserver } {
+  get #assigned(): Parts {
     if (this.#parts === undefined) throw new Error('no call has come yet');
     return this.#parts;
   }
@@ -63,18 +71,22 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
       const places = parsePlaces(this.#run.read('places')) ?? (await findPlaces(orders.settings));
       const instance = new Instance(this.#agent, this.#run, { orders, places });
       const observer = new PostgresObserver(instance, new PostgresProbes(instance));
-      this.#parts = { instance, observer };
+      const recovery = new DiskRecovery(this.#agent, recoveringPostgres(instance));
+      this.#parts = { instance, observer, recovery };
     }
-    const { instance, observer } = this.#parts;
+    const { instance, observer, recovery } = this.#parts;
     instance.orders = orders;
     observer.isSearchDue = mayStepDown;
     if (instance.places.doubt !== undefined) await instance.findPlaces();
     instance.keepPlaces();
+    void recovery.tend(invocation);
   }
 
   async observe(timeout: Duration, isThorough: boolean): Promise<PostgresSnapshot> {
-    this.#observation = this.#assigned.observer.observe(timeout, isThorough);
-    return (await this.#observation).snapshot;
+    const { instance, observer, recovery } = this.#assigned;
+    this.#observation = observer.observe(timeout, isThorough);
+    const { snapshot } = await this.#observation;
+    return await withDiskErrors(recovery, snapshot, instance.invocation, isThorough);
   }
 
   dryRun(task: Task): Promise<void> {

@@ -4,6 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../core/facts/invocation.ts';
 import type { CallSettings } from '../io/call-settings.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
+import { DiskRecovery } from '../io/disk-recovery.ts';
 import { readUnit } from '../io/server-unit.ts';
 import { inspectDisk, inspectHost } from './check-host.ts';
 import {
@@ -20,6 +21,7 @@ import {
 } from './commands.ts';
 import type { RedisSnapshot } from './core/snapshot.ts';
 import type { RedisFindings, RedisStep } from './core/step.ts';
+import { recoveringRedis } from './disk-errors.ts';
 import { RedisInstance } from './instance.ts';
 import { RedisObserver } from './observer.ts';
 import { askPeer, askPeers, isReachable, waitForReplicas } from './peers.ts';
@@ -42,6 +44,7 @@ type StepWithoutFindings = Exclude<
 export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> {
   readonly #instance: RedisInstance;
   readonly #observer: RedisObserver;
+  readonly #recovery: DiskRecovery;
 
   /** `directory` belongs to the server's user, and a boot removes it. */
   constructor(agent: Agent, directory: string) {
@@ -49,6 +52,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
     process.umask(0o077);
     this.#instance = new RedisInstance(agent, directory);
     this.#observer = new RedisObserver(this.#instance);
+    this.#recovery = new DiskRecovery(agent, recoveringRedis(this.#instance));
   }
 
   get runningFile(): string {
@@ -58,11 +62,17 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
   assign(invocation: Invocation, settings: CallSettings): Promise<void> {
     this.#instance.assign(invocation, settings);
     this.#instance.run.reserveRoom();
+    void this.#recovery.tend(invocation);
     return Promise.resolve();
   }
 
-  observe(timeout: Duration, isThorough: boolean): Promise<RedisSnapshot> {
-    return this.#observer.observe(timeout, isThorough);
+  async observe(timeout: Duration, isThorough: boolean): Promise<RedisSnapshot> {
+    const snapshot = await this.#observer.observe(timeout, isThorough);
+    const { server } = snapshot;
+    const isReady = server.kind === 'answering' && (server.isLinked || server.source === undefined);
+    const state = server.kind === 'stopped' ? 'stopped' : isReady ? 'ready' : 'running';
+    const { invocation } = this.#instance;
+    return { ...snapshot, ...(await this.#recovery.observe(state, invocation, isThorough)) };
   }
 
   async perform(step: RedisStep, task: Task): Promise<RedisFindings | undefined> {

@@ -40,7 +40,7 @@ const OF_THE_SERVER = [
   /^((multi-)?master|relay-log)(-.+)?\.info$/,
   /^((mysql|mariadb)_upgrade_(info|history)|backup-my\.cnf)$/,
   /^(xtrabackup|mariadb_backup)_(binlog_pos_innodb|checkpoints|(binlog_|slave_)?info)$/,
-  /^koi\.(role|paused|probe|helper|import|started)(\.(koi-)?new)?$/,
+  /^koi\.(role|paused|probe|helper|import|started|fault)(\.(koi-)?new)?$/,
 ];
 
 /** Matches the name of a database's directory. The server encodes all other characters. */

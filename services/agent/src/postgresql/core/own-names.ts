@@ -31,7 +31,7 @@ const IN_THE_DATA = [
   'PG_VERSION|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate',
   '(current_logfiles|autoprewarm\\.blocks)(\\.tmp)?|postgresql\\.auto\\.conf\\.tmp',
   '(backup_label|tablespace_map)(\\.old)?|backup_manifest',
-  'koi\\.(slots|backlog|origin|links)(\\.new)?|[^/]*\\.koi-new',
+  'koi\\.(slots|backlog|origin|links|fault)(\\.new)?|[^/]*\\.koi-new',
   TEMPORARY,
 ].join('|');
 

@@ -102,7 +102,11 @@ function endOfStatus(situation: RedisSituation, { ending, say, reports }: End): 
   const common = {
     ...reports,
     ...(readReplica && { readReplica }),
-    checks: [...redisChecksOf(situation), ...replicaChecks(invocation, now)],
+    checks: [
+      ...(situation.diskChecks ?? []),
+      ...redisChecksOf(situation),
+      ...replicaChecks(invocation, now),
+    ],
   };
   if (server.kind !== 'answering') return end(ending, say, common);
   const answered = { ...situation, server };

@@ -186,6 +186,8 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
           end('ok', lastOutcome(situation, 'drop-clients')?.failure, masterReports(promoted))
         );
       }
+      if (server.kind === 'stopped')
+        return end('failed', 'the server has exited during its promotion');
       const wait = server.kind === 'silent' ? waitUpTo(situation, PROMOTION_MAX) : undefined;
       return wait ?? end('failed', 'the server is not accepting writes after its promotion');
     },

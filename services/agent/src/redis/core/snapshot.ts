@@ -1,8 +1,10 @@
 // What the agent has just seen of its Redis server.
+
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { DataPoint } from '@koi/lib/protocol/in-sync-set';
 import type { Bytes, Check, Probe, Probes, Room } from '../../core/facts/check.ts';
 import type { Comparison } from '../../core/rules/differences.ts';
+import type { DiskErrorFacts } from '../../core/rules/disk-errors.ts';
 import type { Inheritance } from '../../core/rules/turned-roles.ts';
 import type { DiskPoint } from './disk-data.ts';
 import type { Promotion } from './value.ts';
@@ -133,7 +135,7 @@ export interface Loaded {
   readonly point: DiskPoint | undefined;
 }
 
-export interface RedisSnapshot {
+export interface RedisSnapshot extends DiskErrorFacts {
   /** What waits for a restart of the server, apart from a password. */
   readonly pending: readonly string[];
   /** The disk of its files, and the last time that it was short of room. Absent: not measured, and never. */

@@ -1,9 +1,11 @@
 // What the agent has just seen of its server and of the data, as far as the common rules need it. A database leaves
 // out an optional fact that it cannot know, and adds its own facts in its own directory.
+
 import type { Duration } from '@koi/lib/base/time';
 import type { Check, Probes, Repair } from '../../facts/check.ts';
 import type { Mark } from '../../facts/mark.ts';
 import type { Position } from '../../facts/position.ts';
+import type { DiskErrorFacts } from '../../rules/disk-errors.ts';
 
 /** The facts about this host's data directory. */
 export interface Data {
@@ -157,7 +159,7 @@ export interface Stopped {
 
 export type Server = Primary | Standby | Silent | Stopped;
 
-export interface CommonSnapshot {
+export interface CommonSnapshot extends Pick<DiskErrorFacts, 'diskError'> {
   readonly data: Data;
   readonly server: Server;
   /** D15: identifies the server's main process, across boots too. Absent: none runs. */

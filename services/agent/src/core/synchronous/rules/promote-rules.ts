@@ -3,6 +3,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation, Needed } from '../../facts/invocation.ts';
 import type { End, Move } from '../../facts/move.ts';
+import { exitText } from '../../rules/disk-errors.ts';
 import { whyNotFirst } from '../../rules/first-host.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
 import { NO_SET_YET } from '../../stored/stored-value.ts';
@@ -253,7 +254,8 @@ export const PROMOTING_RULES: readonly CommonRule[] = [
       const history = isFirst && server.kind === 'silent' ? undefined : writtenHistory(situation);
       if (history !== undefined) return promoted(situation, history);
       const limit = isFirst ? invocation.timeLimit : promotionTime(invocation);
-      const wait = server.kind === 'stopped' ? undefined : waitUpTo(situation, limit * 0.8);
+      if (server.kind === 'stopped') return end('failed', exitText(situation));
+      const wait = waitUpTo(situation, limit * 0.8);
       if (wait === undefined)
         return end('failed', `the promotion of the server timed out: see ${log} for the reason`);
       const hurried = outcomesOf(situation, 'unblock-replay').length;

@@ -3,6 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { elapsedBesideSteps } from '../../facts/call-memory.ts';
 import { isMaster } from '../../facts/invocation.ts';
 import type { End } from '../../facts/move.ts';
+import { exitText } from '../../rules/disk-errors.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
 import { isStandby, type Situation } from '../facts/agent-situation.ts';
 import type { Silent } from '../facts/snapshot.ts';
@@ -85,8 +86,7 @@ export const STATUS_RULES: readonly CommonRule[] = [
     move: (situation) => {
       const { data, server, invocation, log, memory } = situation;
       if (data.mark.state !== 'none' && server.kind !== 'stopped') return undefined;
-      if (isMaster(situation))
-        return end('failed', `the server has exited: see ${log} for the reason`);
+      if (isMaster(situation)) return end('failed', exitText(situation));
       if (situation.isStartedByKoi && memory.outcomes.length === 0) {
         return once(
           situation,
