@@ -9,6 +9,7 @@ import test from 'ava';
 import {
   beginReplacement,
   endReplacement,
+  peopleAffected,
   replacedAuthorities,
   retireReplaced,
 } from '../../../services/setup/src/pki/ca-replacement.ts';
@@ -124,7 +125,10 @@ test('a replacement makes one CA however often it begins, and whoever it locks o
   await retireReplaced(pki());
   await beginReplacement(pki(), Date.now());
   t.deepEqual([pki().authorities.length, replacedAuthorities(pki()).length], [1, 2]);
+  await home.pki('issue bob --admin');
+  t.deepEqual(peopleAffected(pki()), ['alice']);
   endReplacement(pki());
+  t.deepEqual(peopleAffected(pki()), ['bob']);
   t.is(keysIn(home).length, 1);
 
   t.notRegex((await home.pki('renew')).out, /alice/);

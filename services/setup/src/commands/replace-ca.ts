@@ -79,7 +79,7 @@ async function surveyReplacement(
   session: CommandRun,
   options: SurveyOptions,
 ): Promise<Replacement> {
-  const seen = await survey(session, executor, options);
+  const seen = await surveyWithLeader(executor, session, options);
   const { via, members, absent } = seen;
   for (const [name, why] of absent)
     throw refused(
@@ -90,8 +90,6 @@ async function surveyReplacement(
   // The members are sorted, so two commands that run at once choose the same host, and make only one CA.
   const holder = requireHolder(members, via);
   const isContinued = isReplacingAuthority(holder.facts);
-  // Only the leader is sure to know all hosts. But a power cut in the last run may have stopped an elector.
-  if (!isContinued || seen.cluster === undefined) requireLeaderView(seen);
   for (const member of members) {
     requireFit(member, holder, isContinued);
     // This fails if the host or one of its daemons has an earlier release.
@@ -105,6 +103,37 @@ async function surveyReplacement(
   const people = [...new Set(lists.flatMap((list) => list.people ?? []))].toSorted();
   const issued = await Promise.all(members.map(({ name }) => executor.issued(holder, name)));
   return { seen, holder, people, issued };
+}
+
+/**
+ * Surveys the cluster, and throws unless somebody leads: only the leader knows all hosts. A power cut during an earlier
+ * run may have left a host with a key that does not fit its certificate, so that it cannot ask the leader.
+ */
+async function surveyWithLeader(
+  executor: Executor,
+  session: CommandRun,
+  options: SurveyOptions,
+): Promise<Survey> {
+  const first = await survey(session, executor, options);
+  const other = first.members.find(
+    ({ facts, destination }) => destination !== '' && runs(facts, 'elector'),
+  );
+  const isContinued = first.members.some(({ facts }) => isReplacingAuthority(facts));
+  const seen =
+    isContinued && first.cluster === undefined && other !== undefined
+      ? await survey(session, executor, {
+          ...options,
+          via: `${other.user}@${other.name}=${other.destination}`,
+        })
+      : first;
+  if (isContinued && !seen.cluster?.leader && seen.absent.size === 0)
+    throw refused(
+      'nobody leads',
+      'if koi-elector does not start on a host, run `koi-setup renew-certificates`, which repairs its key',
+      'then run this command again',
+    );
+  if (seen.absent.size === 0) requireLeaderView(seen);
+  return seen;
 }
 
 /** Throws if the replacement would cut this host off, or could not be tested on it. */

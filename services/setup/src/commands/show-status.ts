@@ -1,6 +1,7 @@
 // `koi-setup status`: shows the cluster and the verdict of `koi-admin get-cluster --check`, from any machine. It asks
 // all remembered hosts at once, so a host that is off causes no delay. It also names unfinished commands.
 
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { printAnswer, printPage } from '@koi/lib/terminal/answer';
 import { EXIT, type ExitCode, Failure, unreachable } from '@koi/lib/terminal/command-failure';
@@ -76,15 +77,30 @@ export async function showStatus(
       typeof why === 'string' ? `cannot check for unfinished commands: ${why}` : [],
     ),
     ...unfinished.map(({ text }) => text),
-    ...(hasAskedAll ? authorityWarnings(hosts) : []),
+    ...(hasAskedAll ? authorityWarnings(hosts, cluster) : []),
   ];
   for (const text of warnings) session.terminal.err(`warning: ${escapeControlCharacters(text)}\n`);
   return view.verdict;
 }
 
-/** Warns if only one host has the CA. If none has it, the administrator keeps it elsewhere. */
-function authorityWarnings(hosts: readonly HostNotes[]): readonly string[] {
-  const [only, second] = hosts.filter(({ hasAuthority }) => hasAuthority);
+/**
+ * Warns if only one host has the CA, or if a witness has it without need. If none has it, the administrator keeps it
+ * elsewhere.
+ */
+function authorityWarnings(
+  hosts: readonly HostNotes[],
+  cluster: Cluster | undefined,
+): readonly string[] {
+  const holders = hosts.filter(({ hasAuthority }) => hasAuthority);
+  const witnesses = holders.filter(
+    ({ name }) => !cluster?.runners.some((one) => one.name === name),
+  );
+  if (cluster?.leader && holders.length - witnesses.length >= 2)
+    return witnesses.map(
+      ({ name }) =>
+        `the witness ${name} has a copy of the CA that is no longer needed: run \`koi-setup renew-certificates\` to delete it`,
+    );
+  const [only, second] = holders;
   if (only === undefined || second !== undefined || hosts.length === 1) return [];
   return [
     `only ${only.name} has the CA, so no host could be added if it died: run \`koi-setup renew-certificates\``,

@@ -1,13 +1,17 @@
 // `koi-setup replace-ca-step REQUEST` and `koi-setup drop-keys`: this host's part in changes of the certificates.
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { isPerson } from '@koi/lib/base/identity';
 import type { Config } from '@koi/lib/config/config';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { beginReplacement, endReplacement, retireReplaced } from '../pki/ca-replacement.ts';
+import {
+  beginReplacement,
+  endReplacement,
+  peopleAffected,
+  retireReplaced,
+} from '../pki/ca-replacement.ts';
 import { dropStoredKeys, openPki, readAuthorities, readPki } from '../pki/pki-directory.ts';
 import { PKI_DIRECTORY } from '../pki/pki-session.ts';
 import { loadingOf, whyNotLockedOut } from './certificate-trials.ts';
@@ -28,10 +32,8 @@ async function answer(
 ): Promise<ReplacementAnswer | undefined> {
   const now = session.terminal.wall();
   switch (request.step) {
-    case 'list-people': {
-      const { nodes } = readPki(PKI_DIRECTORY);
-      return { people: nodes.filter((one) => isPerson(one.identities)).map(({ name }) => name) };
-    }
+    case 'list-people':
+      return { people: peopleAffected(readPki(PKI_DIRECTORY)) };
     case 'begin':
       return void (await beginReplacement(openPki(PKI_DIRECTORY), now));
     case 'ask-trust':

@@ -1,12 +1,14 @@
 // The changes that `koi-setup replace-ca` makes to a PKI directory. Each of them can be repeated.
 import { existsSync, globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { isPerson } from '@koi/lib/base/identity';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
 import {
   type Authority,
   addAuthority,
+  authorityOf,
   type Pki,
   PUBLIC_MODE,
   readAuthorities,
@@ -19,13 +21,20 @@ export const REPLACED = 'replaced.pem';
 
 /** Returns the CAs that are being replaced. Throws unless a replacement is under way, and has made its new CA. */
 export function replacedAuthorities(pki: Pki): readonly Authority[] {
-  const file = join(pki.directory, REPLACED);
-  const replaced = existsSync(file) ? readAuthorities(file) : [];
-  if (replaced.length > 0 && !isAmong(pki.authorities[0], replaced)) return replaced;
+  const replaced = replacedIfBegun(pki);
+  if (replaced !== undefined) return replaced;
   throw refused(
     'no replacement of the CA is under way on this host',
     'make sure that nobody else is running `koi-setup replace-ca`',
   );
+}
+
+/** Returns the administrators and readers who lose their access by the present replacement, or else by a new one. */
+export function peopleAffected(pki: Pki): string[] {
+  const signers = replacedIfBegun(pki) ?? pki.authorities;
+  return pki.nodes
+    .filter((node) => isPerson(node.identities) && authorityOf(node, signers) !== undefined)
+    .map(({ name }) => name);
 }
 
 /**
@@ -34,12 +43,11 @@ export function replacedAuthorities(pki: Pki): readonly Authority[] {
  */
 export async function beginReplacement(pki: Pki, now: WallTime): Promise<void> {
   const { directory, cluster, authorities } = pki;
-  const file = join(directory, REPLACED);
   const present = authorities.map(({ pem }) => pem);
-  if (existsSync(file) && !isAmong(authorities[0], readAuthorities(file))) return;
+  if (replacedIfBegun(pki) !== undefined) return;
   // The final test needs this key.
   readKeyFile(authorities[0].keyFile);
-  await replaceFile(file, present.join(''), { mode: PUBLIC_MODE });
+  await replaceFile(join(directory, REPLACED), present.join(''), { mode: PUBLIC_MODE });
   await addAuthority(directory, cluster, present, now);
 }
 
@@ -58,6 +66,14 @@ export function endReplacement({ directory, authorities }: Pki): void {
   }
 }
 
-function isAmong({ keyFile }: Authority, all: readonly Authority[]): boolean {
-  return all.some((one) => one.keyFile === keyFile);
+/** Returns the CAs that are being replaced, or undefined unless a replacement has made its new CA. */
+function replacedIfBegun({
+  directory,
+  authorities: [newest],
+}: Pki): readonly Authority[] | undefined {
+  const file = join(directory, REPLACED);
+  const replaced = existsSync(file) ? readAuthorities(file) : [];
+  const hasNewOne =
+    replaced.length > 0 && replaced.every(({ keyFile }) => keyFile !== newest.keyFile);
+  return hasNewOne ? replaced : undefined;
 }
