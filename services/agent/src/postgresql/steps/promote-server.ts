@@ -266,6 +266,8 @@ async function restartWithRows(
   if (saved === undefined) return false;
   if (!(await task.hasLease())) throw new Declined('its lease expired before the promotion');
   const { commandLine } = run;
+  // A call that continued `lowerSettings` would start the server again, and by then it may be a primary.
+  run.forgetServer();
   await stopServer(instance, { timeout: invocation.timeLimit / 3, serverStatus }, task);
   const alone = argumentsOf(data, new Map([...commandLine, ...OWN_WAL_ONLY]));
   await promoteWithRows(instance, saved, alone, task);

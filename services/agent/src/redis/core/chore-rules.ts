@@ -95,7 +95,7 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
   {
     name: 'refuse-writes-if-cut-off',
     about:
-      'While a replica in sync is connected, the master confirms writes only as long as it reaches a replica, except in maintenance.',
+      'Outside maintenance, a master with a connected replica in sync confirms writes only while it reaches one.',
     move: (situation) => {
       const { settings, server } = situation;
       const isAutomatic =
