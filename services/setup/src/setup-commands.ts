@@ -117,7 +117,8 @@ seconds. The services keep running.`)
     .details(`
 If the host is the master, koi switches over first. If it holds the cluster's
 certificate authority (CA), the CA moves to this host. koi deletes the removed
-host's keys, but leaves its data in place.`)
+host's keys, but leaves its data in place. The cluster refuses the host until
+add-host admits it again.`)
     .examples('remove-host c', 'remove-host d --vote-only')
     .runs(() => import('./commands/remove-host.ts'));
   program

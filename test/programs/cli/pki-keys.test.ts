@@ -46,6 +46,14 @@ test('each bundle has a new key, and only the key of the CA is stored', async (t
   t.deepEqual(keysIn(home), ['pki/ca-KEYID.key 600']);
 });
 
+test('P14: the certificate of a host stays known after a bundle that may never reach it', async (t) => {
+  const home = await madeHome(t);
+  const inUse = await bundled(home, 'b');
+  await bundled(home, 'b');
+  await home.pki('renew b --new-key');
+  t.true(home.read('pki/nodes/b/earlier.pem').includes(inUse.toString()));
+});
+
 test('each command that writes deletes the keys that an earlier release has stored', async (t) => {
   const home = await madeHome(t);
   cpSync(join(home.directory, 'nodes/b'), join(home.directory, 'nodes/.b.1'), { recursive: true });

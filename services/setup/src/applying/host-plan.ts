@@ -3,7 +3,8 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { HANDED_BACK } from '@koi/lib/services/hand-back';
 import { namesOf } from '../adding/service-recipe.ts';
 import { isHeard } from '../hosts/cluster-survey.ts';
-import { runs } from '../hosts/host-facts.ts';
+import { excludedKey, isRemoved } from '../hosts/excluded-machines.ts';
+import { hasPath, PKI, runs } from '../hosts/host-facts.ts';
 import type { KnownCluster } from '../hosts/known-clusters.ts';
 import type { ReachedHost } from '../hosts/new-host.ts';
 import { CLUSTER_FILE } from './cluster-file.ts';
@@ -105,6 +106,21 @@ function planAddition(host: FoundHost, { hosts, cluster }: ClusterState, isResum
   const listed = cluster?.electors.find((one) => one.name === name);
   const hasMoved = listed !== undefined && listed.address !== (wanted.address ?? listed.address);
   const lacksVote = wanted.votes && listed === undefined;
+  if (
+    facts.config !== undefined &&
+    excludedKey(cluster, host) !== undefined &&
+    !isRemoved(cluster, name)
+  )
+    return obstructed(
+      `the host at ${host.destination} is an earlier machine named ${name}, which was replaced`,
+      `correct the address of ${name} in ${CLUSTER_FILE}. To use this machine again, run \`koi-setup add-host ${name}\``,
+    );
+  // An outdated checkout must not undo a removal, so this needs the command of its own.
+  if (facts.config !== undefined && isRemoved(cluster, name) && !isResumed)
+    return obstructed(
+      `${name} was removed from the cluster, but ${CLUSTER_FILE} still lists it`,
+      `delete it from the file, or run \`koi-setup add-host ${name}\` to admit it again`,
+    );
   if (isMember && !hasMoved && !lacksVote && !isResumed) return {};
   if (facts.config === undefined && isHeard(cluster, name))
     return obstructed(
@@ -159,9 +175,16 @@ function guardRole(
 export function planHosts(state: ClusterState, wishes: Wishes, resumed: string | undefined): Plan {
   const { hosts, cluster } = state;
   const all = [...(cluster?.electors ?? []), ...(cluster?.runners ?? [])].map(({ name }) => name);
-  const surplus = [...new Set([...all, ...(resumed === undefined ? [] : [resumed])])].filter(
-    (name) => !hosts.some((one) => one.name === name),
+  // The cluster forgets a host that has been off for long, but the CA does not.
+  const forgotten = wishes.remove.filter(
+    (name) =>
+      !isRemoved(cluster, name) &&
+      hosts.some(({ facts }) => hasPath(facts, `${PKI}/nodes/${name}/host.pem`)) &&
+      !hosts.some(({ tree }) => servicesOf(tree).has(name)),
   );
+  const surplus = [
+    ...new Set([...all, ...forgotten, ...(resumed === undefined ? [] : [resumed])]),
+  ].filter((name) => !hosts.some((one) => one.name === name));
   const removal = (name: string) =>
     wishes.remove.includes(name)
       ? changing(

@@ -34,6 +34,7 @@ import {
   writeList,
   writeTimes,
 } from '../hosts/elector-list.ts';
+import { excludedKey } from '../hosts/excluded-machines.ts';
 import { filesServicesIn } from '../hosts/files-services.ts';
 import { copyFence, copyReceivers } from '../hosts/hook-copy.ts';
 import { LOST_AUTHORITY, mayVote, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
@@ -57,6 +58,7 @@ import { sshWith } from '../hosts/ssh-executor.ts';
 import { requireSupportedRelease } from '../hosts/supported-release.ts';
 import { enrol } from '../hosts/tls-steps.ts';
 import { agentsIn, unitsIn } from '../hosts/tree-changes.ts';
+import { type Admission, planAdmission, withoutOldDaemons } from '../joining/earlier-machines.ts';
 import { type JoiningOptions, type JoiningSteps, planJoining } from '../joining/joining-plan.ts';
 import { volumeServicesIn } from '../joining/member-volumes.ts';
 import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
@@ -95,6 +97,7 @@ interface Addition {
   /** Undefined: the host needs no services. */
   readonly copy: NewServices | undefined;
   readonly joining: JoiningSteps;
+  readonly admission: Admission;
 }
 
 /**
@@ -112,7 +115,7 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   const unfinished = unfinishedChange(seen, node.name);
   if (unfinished === undefined) requireLeaderView(seen);
   requireReach(seen);
-  const reached = await reachHost(executor, session, node, seen, options);
+  const reached = withoutOldDaemons(await reachHost(executor, session, node, seen, options), seen);
   const wanted = await listWith(
     executor,
     reached,
@@ -122,11 +125,12 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   );
   const host = inspectHost(reached, wanted, seen, options);
   if (host.isBlank || host.hasOtherTimes) requireSameTimes(seen);
+  const admission = await planAdmission(executor, host, seen);
   const authority = await findAuthority(executor, host, seen);
   const copy = await findServices(executor, host, seen, withoutIn(options));
   const joining = await planJoining(executor, session, copy, seen, options);
   const steps = planAddition(
-    { seen, host, wanted, unfinished, authority, copy, joining },
+    { seen, host, wanted, unfinished, authority, copy, joining, admission },
     written,
     options,
   );
@@ -146,7 +150,7 @@ function withoutIn({ without }: AddOptions): readonly string[] {
 }
 
 function planAddition(
-  { seen, host, wanted, unfinished, authority, copy, joining }: Addition,
+  { seen, host, wanted, unfinished, authority, copy, joining, admission }: Addition,
   written: string,
   options: AddOptions,
 ): readonly Step[] {
@@ -182,6 +186,7 @@ function planAddition(
   return [
     ...(options.package === undefined ? [] : [installation(host, options.package)]),
     portTrial({ newcomers: [host], members: seen.members, list: wanted }),
+    ...admission.before,
     ...(authority === undefined ? [] : certify(host, authority, via.config.cluster)),
     ...keepAuthority(host, seen),
     ...(host.hasOtherTimes ? [writeTimes(host, spellTimes(via.config.timing))] : []),
@@ -190,6 +195,7 @@ function planAddition(
     ...newcomerWatchdog(host, seen, authority?.holder),
     ...ownHttp(host, via, written.includes('=')),
     ...(copy === undefined ? [] : copyServices(copy, joining, seen, options)),
+    ...admission.after,
     ...(changesList
       ? [
           ...changeList(seen, { wanted, note, subject }),
@@ -316,11 +322,12 @@ function inspectHost(
 async function findAuthority(
   executor: Executor,
   host: Newcomer,
-  { via, members }: Survey,
+  { via, members, cluster: view }: Survey,
 ): Promise<Authority | undefined> {
   const { name, facts, isBlank, votes } = host;
   const { cluster, tls } = via.config;
-  if (!isBlank && (typeof tls === 'string' || !votes || mayVote(facts.certificate, cluster)))
+  const hasKey = !isBlank && excludedKey(view, host) === undefined;
+  if (hasKey && (typeof tls === 'string' || !votes || mayVote(facts.certificate, cluster)))
     return undefined;
   if (typeof tls === 'string')
     throw refused(

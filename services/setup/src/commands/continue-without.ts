@@ -29,6 +29,7 @@ import {
   writeList,
 } from '../hosts/elector-list.ts';
 import { filesServicesIn } from '../hosts/files-services.ts';
+import { obstacleToExclusion } from '../hosts/host-exclusions.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
@@ -144,6 +145,7 @@ function giveUp(
       runners: runners.map(({ name }) => name),
       title: 'waits for a master, accepting data loss if necessary',
     },
+    ...excludeLost(seen, lost),
     ...lost.map(
       (name): Step => ({ kind: 'forget-lost', host: via, name, title: `forgets ${name}` }),
     ),
@@ -153,6 +155,20 @@ function giveUp(
         'Add hosts with `koi-setup add-host NAME --vote` until there are three voting hosts',
     ),
   ];
+}
+
+function excludeLost(seen: Survey, lost: readonly string[]): readonly Step[] {
+  return lost.map((name) => {
+    const obstacle = obstacleToExclusion(seen, name);
+    if (obstacle !== undefined)
+      return remark(`warning: ${obstacle}, so ${name} would join again if it came back`);
+    return {
+      kind: 'exclude-lost',
+      host: seen.via,
+      name,
+      title: `makes the cluster refuse ${name}`,
+    };
+  });
 }
 
 /** Throws unless the named hosts are known and silent, and the remaining electors are not a majority. */

@@ -27,7 +27,9 @@ import {
   endMaintenance,
   noteChange,
 } from '../hosts/elector-list.ts';
+import { isRemoved, keysIn } from '../hosts/excluded-machines.ts';
 import { asideWarnings } from '../hosts/files-services.ts';
+import { certifiedKeys, excludeSteps, obstacleToExclusion } from '../hosts/host-exclusions.ts';
 import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { requireLosslessStepDown } from '../hosts/host-readiness.ts';
@@ -51,6 +53,8 @@ interface Removal {
   readonly unfinished: ChangeNote | undefined;
   /** The warnings about volumes that lose a copy. */
   readonly volumeRemarks: readonly Step[];
+  /** The keys that the host may have. */
+  readonly keys: readonly string[];
 }
 
 /** Surveys the cluster, and returns the steps that remove a host or its vote. Throws if that is not safe. */
@@ -95,20 +99,35 @@ async function surveyRemoval(
   const unfinished = unfinishedChange(whole, name);
   if (unfinished === undefined) requireLeaderView(whole);
   requireReach(whole);
+  const certified = options.voteOnly ? [] : await certifiedKeys(executor, whole, name);
+  // The cluster forgets a runner that has been silent for long, although it could still come back.
+  const isKnown =
+    [...whole.members.map((one) => one.name), ...whole.absent.keys()].includes(name) ||
+    unfinished !== undefined ||
+    certified.length > 0 ||
+    (!options.voteOnly && isRemoved(whole.cluster, name));
+  if (!isKnown) {
+    throw refused(
+      `the cluster has no host named ${name}`,
+      'run `koi-admin get-cluster` to list the hosts',
+      `if it has been off for so long that koi has forgotten it, run \`koi-admin exclude ${name}\` to keep it out`,
+    );
+  }
   const leaving =
     whole.members.find((one) => one.name === name) ??
     (await forgottenHost(executor, name, whole, unfinished));
+  const keys = [...certified, ...keysIn(leaving?.facts.certificate ?? '')];
   const volumes = options.voteOnly ? [] : await volumesOn(executor, whole, name);
   const volumeRemarks = removalRemarks(
     volumes,
     name,
     leaving !== undefined && unfinished === undefined,
   );
-  return { name, whole, leaving, unfinished, volumeRemarks };
+  return { name, whole, leaving, unfinished, volumeRemarks, keys };
 }
 
 function planRemoval(
-  { name, whole, leaving, unfinished, volumeRemarks }: Removal,
+  { name, whole, leaving, unfinished, volumeRemarks, keys }: Removal,
   voteOnly: boolean,
 ): readonly Step[] {
   const { cluster } = whole;
@@ -118,12 +137,6 @@ function planRemoval(
     absent: new Map([...whole.absent].filter(([one]) => one !== name)),
   };
   const wanted = seen.via.config.electors.filter((one) => one.name !== name);
-  if (leaving === undefined && !whole.absent.has(name) && unfinished === undefined) {
-    throw refused(
-      `the cluster has no host named ${name}`,
-      'run `koi-admin get-cluster` to list the hosts',
-    );
-  }
   if (wanted.length === 0)
     throw refused(
       `${name} is the only elector`,
@@ -143,6 +156,11 @@ function planRemoval(
     voteOnly && leaving
       ? { host: leaving, runsServices: runs(leaving.facts, 'runner') }
       : undefined;
+  const obstacle = obstacleToExclusion(seen, name);
+  // The name comes first: an excluded key alone would end the host's vote before the lists have changed.
+  const exclusion = voteOnly || obstacle ? [] : excludeSteps(seen, name, ['', ...keys]);
+  // An interrupted change of the list may have left the cluster without a leader.
+  const [early, late] = cluster?.leader ? [exclusion, []] : [[], exclusion];
   return [
     ...(voteOnly ? [] : asideWarnings(cluster, name).map(remark)),
     ...volumeRemarks,
@@ -150,32 +168,35 @@ function planRemoval(
     ...(voteOnly
       ? []
       : [...keepAuthority(name, leaving, seen), ...retireRunner(name, leaving, seen)]),
+    ...early,
     ...(changesList ? changeList(seen, { wanted, note, subject }) : []),
+    ...late,
     ...(leaving === undefined ? [] : [dismiss(leaving, voteOnly)]),
     ...(changesList ? [endMaintenance(seen, note)] : []),
     ...(voteOnly ? [] : forgetCertificate(name, leaving, seen)),
     ...dropNotes(seen),
     ...(changesList ? electorCountAdvice(wanted) : []),
-    ...(voteOnly ? [] : [remark(removalSummary(name, leaving))]),
+    ...(voteOnly ? [] : [remark(removalSummary(name, leaving, obstacle))]),
   ];
 }
 
 /**
- * Reaches the leaving host at the address in an interrupted command's note, since the cluster may have forgotten it.
- * Undefined if that is not possible.
+ * Reaches a leaving host that the cluster has forgotten: at the address in an interrupted command's note, or else by
+ * its name. Undefined if that is not possible.
  */
 async function forgottenHost(
   executor: Executor,
   name: string,
-  { user, absent }: Survey,
+  { via, user, absent }: Survey,
   unfinished: ChangeNote | undefined,
 ): Promise<Member | undefined> {
-  if (!unfinished?.destination || absent.has(name)) return undefined;
-  const host = overSsh(name, unfinished.destination, user);
+  if (absent.has(name) || unfinished?.destination === '') return undefined;
+  const host = overSsh(name, unfinished?.destination ?? name, user);
   const facts = await executor.facts(host);
-  return typeof facts !== 'string' && facts.config?.name === name
-    ? { ...host, facts, config: facts.config }
-    : undefined;
+  if (typeof facts === 'string' || facts.config?.name !== name) return undefined;
+  // Another cluster may have a host of that name.
+  const isOurs = unfinished !== undefined || shareAuthority(facts.trusted, via.facts.trusted);
+  return isOurs ? { ...host, facts, config: facts.config } : undefined;
 }
 
 /** Returns the host with the latest state of the CA and the hosts that stay, or undefined if none has the CA. */
@@ -288,10 +309,19 @@ function dismiss(host: Member, voteOnly: boolean): Step {
   return { kind: 'dismiss', host, record, withAuthority, title };
 }
 
-function removalSummary(name: string, leaving: Member | undefined): string {
-  const rest =
+/** `obstacle`: why the cluster cannot exclude the host. */
+function removalSummary(
+  name: string,
+  leaving: Member | undefined,
+  obstacle: string | undefined,
+): string {
+  const state =
     leaving === undefined
-      ? 'it did not respond, so keep it switched off, or reinstall it'
+      ? 'it did not respond, so it still has its keys'
       : 'its services and their data are still on its disk';
-  return `${name} has been removed: ${rest}. Its certificate stays valid until you replace the CA`;
+  const access =
+    obstacle === undefined
+      ? `The cluster refuses it until you run \`koi-setup add-host ${name}\``
+      : `Keep it switched off, because ${obstacle}`;
+  return `${name} has been removed: ${state}. ${access}. If you no longer trust it, also run \`koi-setup replace-ca\``;
 }

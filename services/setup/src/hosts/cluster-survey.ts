@@ -16,6 +16,7 @@ import {
   type ReachOptions,
   whyNoEntrance,
 } from './cluster-entrance.ts';
+import { excludedKey, isRemoved } from './excluded-machines.ts';
 import { runs } from './host-facts.ts';
 import { type HostAccess, type LoginAttempt, logIn } from './host-login.ts';
 import { type KnownHost, rememberHosts } from './known-clusters.ts';
@@ -84,7 +85,9 @@ export async function survey(
     return typeof second === 'string' ? first : second;
   };
   const found = await Promise.all(
-    others.map(async ([name, address]) => [name, await ask(name, address)] as const),
+    others.map(
+      async ([name, address]) => [name, unlessReplaced(await ask(name, address), cluster)] as const,
+    ),
   );
   const members = [
     via,
@@ -179,6 +182,13 @@ export async function forgetHosts(
   await rememberHosts(session, identityOf(via), (known) =>
     known.filter(({ name }) => !names.includes(name)),
   );
+}
+
+/** P14: an earlier machine may answer at the address of its successor, and must not get that one's files or a new key. */
+function unlessReplaced(found: Member | string, cluster: Cluster | undefined): Member | string {
+  if (typeof found === 'string' || isRemoved(cluster, found.name)) return found;
+  if (excludedKey(cluster, found) === undefined) return found;
+  return `the host at ${found.destination} is an earlier machine named ${found.name}, which was replaced`;
 }
 
 /** Returns the host of a login as a member of the cluster of `via`, or why it is not one. */

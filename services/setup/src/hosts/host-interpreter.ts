@@ -131,7 +131,7 @@ export async function act(
   );
   if (said.effect === 'complete')
     return { kind: 'done', notes: said.errors.split('\n').map((text) => `warning: ${text}`) };
-  if (action.kind === 'forget-lost' && said.code === EXIT.REFUSED)
+  if (['forget-lost', 'exclude-lost'].includes(action.kind) && said.code === EXIT.REFUSED)
     return { kind: 'done', notes: [...said.errors.split('\n'), ...(said.hints ?? [])] };
   // koi-admin's own hints are for a cluster that has lost hosts.
   if (action.kind === 'show-cluster' && said.code === EXIT.UNREACHABLE)

@@ -241,7 +241,7 @@ export interface Executor extends Requester {
   digest(host: Host, directories: Names): Promise<string>;
   /** Returns the note about copied services that have not been seen to work on a host yet. Empty: there are none. */
   unwatched(host: Host): Promise<string>;
-  /** The certificate that the CA on a host has made for `name`. Empty: there is none. */
+  /** The certificates that the CA on a host has made for `name`, the latest first. Empty: there is none. */
   issued(host: Host, name: string): Promise<string>;
   hasCharter(host: Host): Promise<boolean>;
   /** Whether the host answers, and has booted since it was marked as due. */

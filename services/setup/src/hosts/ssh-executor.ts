@@ -203,8 +203,11 @@ export const SSH: Executor = {
   },
   unwatched: (host) => answerOf(host, `! test -e ${UNWATCHED} || cat ${UNWATCHED}`),
   async issued(host, name) {
-    const file = `${PKI}/nodes/${name}/host.pem`;
-    const out = await answerOf(host, `! test -e ${file} || cat ${file}`);
+    const files = ['host.pem', 'earlier.pem'].map((file) => `${PKI}/nodes/${name}/${file}`);
+    const out = await answerOf(
+      host,
+      files.map((file) => `{ ! test -e ${file} || cat ${file}; }`).join(' && '),
+    );
     return out.includes('CERTIFICATE') ? out : '';
   },
   async hasCharter(host) {

@@ -24,6 +24,11 @@ export type Order =
   | OrderOfKind<'forget', { name: string }>
   /** A refusal is only a note: the host may be the master of a group that has no other. */
   | OrderOfKind<'forget-lost', { name: string }>
+  /** `key`: the fingerprint of one machine's key. Empty: every machine of that name. */
+  | OrderOfKind<'exclude', { name: string; key: string }>
+  /** A refusal is only a note, as for `forget-lost`. */
+  | OrderOfKind<'exclude-lost', { name: string }>
+  | OrderOfKind<'admit', { name: string }>
   | OrderOfKind<'forget-service', { service: string }>
   | OrderOfKind<'promote', { name: string; group: string }>
   | OrderOfKind<'force-promote', { name: string; acceptsLoss: boolean }>
@@ -65,6 +70,9 @@ const WORDS: { readonly [Kind in Order['kind']]: (order: Order & { kind: Kind })
   'recover-all': () => ['recover'],
   forget: ({ name }) => ['forget', name],
   'forget-lost': ({ name }) => ['forget', name],
+  exclude: ({ name, key }) => ['exclude', name, ...(key === '' ? [] : ['--key', key])],
+  'exclude-lost': ({ name }) => ['exclude', name],
+  admit: ({ name }) => ['admit', name],
   'forget-service': ({ service }) => ['forget-service', service],
   promote: ({ name }) => ['promote', name, '--wait'],
   'force-promote': ({ name, acceptsLoss }) => [

@@ -4,6 +4,7 @@
 //   ca-KEYID.key                 the key of each CA; the newest CA signs
 //   replaced.pem                 the CAs that an unfinished `replace-ca` replaces
 //   nodes/NODE/host.pem          the latest certificate of a host or user
+//   nodes/NODE/earlier.pem       its certificates for other keys, which a machine may still have
 //   nodes/NODE/days              the lifetime that was asked for a user's certificates, if any
 //
 // The name of a key's file is derived from the key. So renaming a new ca.pem into place changes certificate and key
@@ -210,7 +211,20 @@ export async function renewNode(
   const keepsKey = !newKey && authorityOf(node, [newest]) !== undefined;
   const key = keepsKey ? node.x509.publicKey.export({ format: 'pem', type: 'spki' }) : makeKey();
   const certificate = await certify(pki, newest, { ...ownerOf(node), days }, key, now);
+  if (!keepsKey) await keepEarlier(pki, node);
   await storeNode(join(pki.directory, 'nodes', node.name), certificate, days);
+}
+
+/**
+ * Keeps the present certificate of a host before it gets one for another key. The new key may never reach that machine,
+ * and koi has to know the old one to exclude it (P14).
+ */
+async function keepEarlier({ directory, authorities }: Pki, node: CertifiedNode): Promise<void> {
+  if (isPerson(node.identities)) return;
+  const file = join(directory, 'nodes', node.name, 'earlier.pem');
+  const all = [...(existsSync(file) ? readAuthorities(file) : []), node];
+  const valid = all.filter((one) => authorityOf(one, authorities) !== undefined);
+  await replaceFile(file, valid.map(({ pem }) => pem).join(''), { mode: PUBLIC_MODE });
 }
 
 async function storeNode(folder: string, certificate: string, days?: number): Promise<void> {
@@ -325,6 +339,7 @@ export async function deliverKey(
   const certificate = await certify(pki, signer, ownerOf(node), key, now);
   await deliver({ ca: pki.authorities.map(({ pem }) => pem).join(''), certificate, key });
   const nodes = join(pki.directory, 'nodes');
+  await keepEarlier(pki, node);
   await storeNode(join(nodes, name), certificate);
   return readNode(nodes, pki.cluster, name);
 }

@@ -356,6 +356,23 @@ test('a service that the directory lacks stays, until it is named', async (t) =>
   t.like(await checkout.diff(world), { code: 0 });
 });
 
+test('P14: apply removes a host that the cluster has forgotten, and an outdated checkout does not admit it again', async (t) => {
+  const world = describedCluster({ voters: 'abc', runners: 'abd' });
+  lose(world, 'd');
+  world.commit({ runners: ['a', 'b'] });
+  const checkout = new Checkout(t, HOSTS);
+  await checkout.apply(world, { remove: ['d'] });
+  t.like(await checkout.diff(world, { remove: ['d'] }), { drift: false });
+  world.host('d').boot(world.now);
+  settle(world);
+  t.deepEqual(world.charter.runners, ['a', 'b']);
+  const outdated = new Checkout(
+    t,
+    'cluster: koi\nhosts: { a: {}, b: {}, d: { vote: no } }\nwitnesses: [c]\n',
+  );
+  await assertRefused(t, world, outdated, /d was removed from the cluster/);
+});
+
 test('a change that makes the verdict worse stays on the first standby, also at the second try', async (t) => {
   const world = describedCluster({ voters: 'abc', runners: 'abc' });
   const checkout = new Checkout(

@@ -122,7 +122,7 @@ export function bundleFrom(shell: MemoryShell, from: Host, withConfig: boolean):
   const certificate = certificateFor(
     name,
     letsVote(name, entry),
-    `key of ${shell.world.now}`,
+    `key ${++shell.machine.bundles}`,
     signer,
   );
   disk.store(issuedFile(name), certificate);

@@ -11,7 +11,10 @@ export const CLUSTER = 'koi';
 
 const validity = validFor(AUTHORITY_LIFETIME, Date.now());
 
-const ISSUED: { name: string; votes: boolean; authority: string; pem: string }[] = [];
+/** The real keys behind the texts that stand for them: the first one, one that nobody has, and later ones. */
+const KEYS = Array.from({ length: 5 }, makeKey);
+
+const ISSUED: { name: string; votes: boolean; authority: string; key: string; pem: string }[] = [];
 
 /** The first CA, and those that replace it, in their order. */
 export const AUTHORITIES = [
@@ -28,9 +31,11 @@ async function makeAuthority(): Promise<string> {
   for (const name of 'abcde') {
     for (const votes of [true, false]) {
       const roles = votes ? (['elector', 'runner'] as const) : (['runner'] as const);
-      const request = { cluster: CLUSTER, name, roles, key, validity };
-      const pem = await issueCertificate({ certificate: authority, key }, request);
-      ISSUED.push({ name, votes, authority, pem });
+      for (const own of KEYS) {
+        const request = { cluster: CLUSTER, name, roles, key: own, validity };
+        const pem = await issueCertificate({ certificate: authority, key }, request);
+        ISSUED.push({ name, votes, authority, key: own, pem });
+      }
     }
   }
   return authority;
@@ -45,8 +50,12 @@ export function certificateFor(
   ownKey: string,
   authority = AUTHORITY,
 ): string {
+  const [, count] = /^key (\d+)$/.exec(ownKey) ?? [];
+  const key =
+    KEYS[count ? 2 + (Number(count) % (KEYS.length - 2)) : Number(ownKey !== 'first key')];
   const issued = ISSUED.find(
-    (one) => one.name === name && one.votes === votes && one.authority === authority,
+    (one) =>
+      one.name === name && one.votes === votes && one.authority === authority && one.key === key,
   );
   return `${issued?.pem}${ownKey}`;
 }

@@ -7,7 +7,9 @@ import { PKI, REBOOT_DUE } from '../../../../services/setup/src/hosts/host-facts
 import type { Daemon } from '../../../../services/setup/src/hosts/host-work.ts';
 import {
   acceptLoss,
+  admit,
   confirmDown,
+  exclude,
   forget,
   leaderOf,
   promote,
@@ -83,6 +85,9 @@ export const ORDERS: Twins = {
     order(shell, `reconfigure ${name}`, () => requireRunner(shell.world, name)),
   forget: forgetting,
   'forget-lost': forgetting,
+  exclude: excluding,
+  'exclude-lost': excluding,
+  admit: (shell, { name }) => order(shell, `admit ${name}`, () => admit(shell.world, name)),
   async promote(shell, { name }) {
     order(shell, `promote ${name}`, () => promote(shell.world, name));
     await shell.until(`${name} is master`, () => shell.world.master?.name === name);
@@ -108,6 +113,13 @@ function order(shell: MemoryShell, words: string, obey: (leader: MemoryHost) => 
 
 function forgetting(shell: MemoryShell, { name }: { readonly name: string }): void {
   order(shell, `forget ${name}`, (leader) => forget(shell.world, leader, name));
+}
+
+function excluding(
+  shell: MemoryShell,
+  { name, key = '' }: { readonly name: string; readonly key?: string },
+): void {
+  order(shell, `exclude ${name}`, (leader) => exclude(shell.world, leader, name, key));
 }
 
 function enable(shell: MemoryShell, daemon: Daemon): void {

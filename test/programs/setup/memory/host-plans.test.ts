@@ -3,6 +3,7 @@ import './add-host-stories.ts';
 import './certificate-stories.ts';
 import './continue-without-stories.ts';
 import './copy-services-stories.ts';
+import './exclusion-stories.ts';
 import './init-stories.ts';
 import './reboot-stories.ts';
 import './remove-host-stories.ts';

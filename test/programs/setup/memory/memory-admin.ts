@@ -18,6 +18,7 @@ import {
   WatchdogState,
 } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
+import { isExcluded } from '@koi/lib/protocol/exclusion';
 import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
 import { agree, listOf, type MemoryCluster } from './memory-cluster.ts';
 import { type MemoryHost, SERVICES } from './memory-host.ts';
@@ -54,6 +55,7 @@ export function viewFrom(world: MemoryCluster, host: MemoryHost): Cluster | unde
     target: charter?.target ?? '',
     maintenance: charter?.maintenance ?? false,
     electors,
+    exclusions: [...(charter?.exclusions ?? [])],
     verdict: verdictOf(world),
     runners: (charter?.runners ?? []).map((name) => runnerView(world, viewer, world.host(name))),
     replicated: [{ service: DATABASE, inSync: [...world.inSync], number: 1n }],
@@ -176,6 +178,19 @@ export function forget(world: MemoryCluster, leader: MemoryHost, name: string): 
   if (name === master || name === target) throw refused(`${name} is master`);
   const without = (names: readonly string[]) => names.filter((one) => one !== name);
   world.commit({ runners: without(runners), stopped: without(stopped) });
+}
+
+export function exclude(world: MemoryCluster, leader: MemoryHost, host: string, key: string): void {
+  const { exclusions = [], master } = world.charter;
+  if (isExcluded(exclusions, host, key)) return;
+  if (world.hears(leader, world.host(host), 'runner')) throw refused(`${host} is heard`);
+  if (key === '' && host === master) throw refused(`${host} is master`);
+  world.commit({ exclusions: [...exclusions, { host, key }] });
+}
+
+export function admit(world: MemoryCluster, name: string): void {
+  const { exclusions = [] } = world.charter;
+  world.commit({ exclusions: exclusions.filter(({ host, key }) => host !== name || key !== '') });
 }
 
 export function promote(world: MemoryCluster, name: string): void {

@@ -4,12 +4,15 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
 import { clusterDigest, timesDigest } from '@koi/lib/config/config-digest';
 import { majorityOf, PRESETS } from '@koi/lib/config/timing-rules';
+import { isExcluded } from '@koi/lib/protocol/exclusion';
 import { charterOf } from '../../../../services/elector/src/core/elector-core.fixture.ts';
 import { type Charter, newer } from '../../../../services/elector/src/core/facts/charter.ts';
 import { LIST_DIFFERENCE_MAX } from '../../../../services/elector/src/core/leadership/voter.ts';
 import type { ElectorList } from '../../../../services/setup/src/hosts/cluster-survey.ts';
+import { keysIn } from '../../../../services/setup/src/hosts/excluded-machines.ts';
 import type { Moments } from './interruptions.ts';
-import { MemoryHost } from './memory-host.ts';
+import { CERTIFICATE, MemoryHost } from './memory-host.ts';
+import { remembering } from './remembering.ts';
 
 /** P3: an elector grants nothing for so long after its start. */
 const ABSTAINS_FOR: Duration = 600;
@@ -21,6 +24,8 @@ const LEASE: Duration = 2_000;
 
 /** A standby has all commits so long after its start. */
 const CATCHES_UP_IN: Duration = 1_500;
+
+const keysOf = remembering(keysIn);
 
 const NO_LIST: ElectorList = [];
 
@@ -114,6 +119,7 @@ export class MemoryCluster {
   hears(listener: MemoryHost, host: MemoryHost, daemon: 'elector' | 'runner'): boolean {
     const since = host.running.get(daemon)?.since;
     if (since === undefined || this.now - since < CONNECTS_IN) return false;
+    if (this.#refuses(host, daemon)) return false;
     return listOf(host, daemon).some(({ name }) => name === listener.name);
   }
 
@@ -125,6 +131,7 @@ export class MemoryCluster {
       (one) =>
         (one.running.get('elector')?.since ?? Infinity) <= this.now - ABSTAINS_FOR &&
         agree(one, host) &&
+        !this.#refuses(one, 'elector') &&
         this.#mayGrant(one),
     );
     return voters.includes(host) && voters.length >= majorityOf(list.length) ? voters : undefined;
@@ -158,6 +165,15 @@ export class MemoryCluster {
     if (this.charter.maintenance) this.#leasedAt = this.now;
     if (this.now - this.#leasedAt > LEASE) master.isPromoted = false;
     else this.#replicate(master);
+  }
+
+  /** P14 */
+  #refuses({ name, disk }: MemoryHost, daemon: 'elector' | 'runner'): boolean {
+    const { exclusions = [] } = this.charter;
+    if (isExcluded(exclusions, name)) return daemon === 'runner';
+    return exclusions.some(
+      ({ host, key }) => host === name && keysOf(disk.read(CERTIFICATE)).includes(key),
+    );
   }
 
   #mayGrant(host: MemoryHost): boolean {

@@ -162,6 +162,7 @@ function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
       PKI_STAGE,
       REPLACED_AUTHORITIES,
       UNFINISHED_CONFIG + DATABASE,
+      ...[...'abcde'].map(issuedFile),
     ]
       .filter((path) => disk.has(path) || (path === PKI_STAGE && disk.list(path).length > 0))
       .join('\n'),

@@ -52,6 +52,8 @@ export class MemoryHost {
   /** How often a command has rebooted it. */
   reboots = 0;
   boots = 0;
+  /** How many bundles have been made for it. */
+  bundles = 0;
   hasSsh = true;
   isVirtual = false;
   /** Whether an `apply` holds its lock. */
