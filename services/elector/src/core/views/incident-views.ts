@@ -35,7 +35,7 @@ const TEXTS: Readonly<Record<DataReason, (about: Circumstances) => string>> = {
     `The log of koi-runner on ${from} says which data that concerns`,
   'unlogged-tables': ({ to }) =>
     `the unlogged tables are empty now, because ${to} did not have their rows: only a primary that has stopped ` +
-    'cleanly keeps them. The other tables have all confirmed commits',
+    'cleanly keeps them',
   'not-replicated': ({ from, to }) =>
     `koi does not replicate its data, and so cannot tell whether ${to} has all that ${from} had`,
   'accept-loss': ({ to }) => `LOSS ACCEPTED: the commits that ${to} did not have are lost. ${LOOK}`,
