@@ -202,7 +202,7 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
   part(
     'operation',
     'backups, read replicas and changing hosts on booted hosts',
-    lane('booting', 'test/booted/{backup-pages,changing-hosts,replicas-page}'),
+    lane('booting', 'test/booted/{backup-pages,changing-hosts,replicas-page,returning-hosts}'),
   ),
   part(
     'first-weeks',

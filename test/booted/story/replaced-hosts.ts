@@ -99,8 +99,8 @@ here('a standby goes on without the others, which cannot lead when they come bac
         undefined,
     );
   }
-  // Their runners join again, and may come in sync at any moment.
-  t.like(await cluster.membership(), { master: survivor, epoch: after.epoch, electors: survivor });
+  for (const host of lost) await cluster.guest(host).untilSucceeds('systemctl is-failed koi-runner');
+  t.deepEqual(await cluster.membership(), after);
   await database.writer.untilWrites(performance.now(), 60_000);
   t.deepEqual(await database.missingRows(survivor, [...database.writer.confirmed]), []);
   await database.assertOnePrimary(t, survivor);
