@@ -1,5 +1,5 @@
 // Decides whether a new virtual address is for the databases of its group, and says what the user has to do for that.
-// A server takes an address only at its start. `add-service` leaves that restart to the user, since it moves the master.
+// A server takes an address only at its start. `add-service` leaves that restart to the user: it moves the master.
 
 import { groupOption } from '@koi/lib/base/group-name';
 import type { Written } from '@koi/lib/services/host-inventory';
@@ -47,7 +47,9 @@ export function siteOf({ draft, targets, listeners }: Situation) {
   const isKnown = agent.settings.some(({ name }) => name === 'for-databases');
   return {
     settings: isKnown ? { 'for-databases': 'false' } : { 'foreign-listener': 'true' },
-    remark: `a web server runs on ${namesOf(hosts)}, so koi takes the address for a web site's, and opens no database there`,
+    remark:
+      `a web server runs on ${namesOf(hosts)}, so koi assumes that the address is for it, ` +
+      'and keeps databases off it',
   };
 }
 

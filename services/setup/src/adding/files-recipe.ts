@@ -62,8 +62,10 @@ function chooseFirst({
   throw refused(
     `koi cannot tell which host has the right files: ${targets.map(describeContent).join(', ')}`,
     residents.length === 0
-      ? 'choose one with first-host=HOST. That host becomes master, and files that differ on the other hosts are set aside'
-      : `if the application runs on the master, add first-host=${master || 'HOST'}. Files that differ on the other hosts are then set aside`,
+      ? 'choose one with first-host=HOST. That host becomes master, ' +
+          'and files that differ on the other hosts are set aside'
+      : `if the application runs on the master, add first-host=${master || 'HOST'}. ` +
+          'Files that differ on the other hosts are then set aside',
     ...(residents.length === 0
       ? []
       : ['otherwise make its host the master first, with `koi-admin promote`']),

@@ -62,7 +62,9 @@ function doubtOfFiles({ name, checks, unlikeHost }: Service, master: string): Do
   if (unlikeHost !== undefined)
     return {
       kind: 'inherited',
-      cause: `${name} on ${master} differed from ${unlikeHost} when ${master} took over, so its files may be the wrong ones`,
+      cause:
+        `${name} on ${master} differed from ${unlikeHost} when ${master} took over, ` +
+        'so its files may be the wrong ones',
       remedy:
         `correct them on ${master}, or ${SWITCH}. If those on ${master} are right, ` +
         `run \`koi-admin recover ${master}\`. Then run the command again`,

@@ -3,11 +3,15 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { create } from '@bufbuild/protobuf';
+import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { missingProgram, missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { decodeManifest, encodeManifest } from '@koi/lib/installation/manifest';
 import test, { type ExecutionContext } from 'ava';
 import {
   compareFiles,
+  copyToNewHost,
   type FilesComparison,
 } from '../../../../services/setup/src/hosts/application-files.ts';
 import type { Request, Requester } from '../../../../services/setup/src/hosts/host-request.ts';
@@ -81,6 +85,31 @@ class Pair {
     return { ...found, changes: found.changes.map(shorten), notes: found.notes.map(shorten) };
   }
 
+  /** Copies as `add-host` does, while a reports this of the service. Returns the outcome, and whether it has copied. */
+  async copyToNewHost(reported: object, waited = 0) {
+    const runners = [
+      { name: 'a', services: [{ name: 'web', state: ServiceState.PROMOTED, ...reported }] },
+    ];
+    let hasCopied = false;
+    const executor: Pick<Requester, 'request' | 'cluster' | 'pipe'> = {
+      request: async ({ host, body }) =>
+        printed(JSON.parse(this.#step(host.name as Name, Object(body)).out)),
+      cluster: async () => create(ClusterSchema, { leader: 'a', master: 'a', runners }),
+      pipe: async () => {
+        hasCopied = true;
+        return printed();
+      },
+    };
+    const [master, host] = [overSsh('a', 'a', 'root'), overSsh('b', 'b', 'root')];
+    const scope = { packages: [], paths: this.#paths, skipped: [] };
+    const { kind } = await copyToNewHost(
+      executor as Requester,
+      { service: 'web', scope, master, host },
+      waited,
+    );
+    return [kind, hasCopied];
+  }
+
   /** Returns the obstacles, or the errors of both hosts. `carry` may spoil the archive on its way. */
   async copy(shown?: FilesComparison, carry = (parcel: Buffer) => parcel): Promise<string> {
     const { order, obstacles } = shown ?? (await this.compare());
@@ -109,6 +138,19 @@ class Pair {
     }
   }
 }
+
+asRoot("K6: a new host keeps its files while the master's are in doubt", async (t) => {
+  const pair = new Pair(
+    t,
+    'mkdir app; echo wrong >app/password',
+    'mkdir app; echo right >app/password',
+  );
+  const starting = { state: ServiceState.PROMOTING };
+  t.deepEqual(await pair.copyToNewHost({ unlikeHost: 'b' }), ['done', false]);
+  t.deepEqual(await pair.copyToNewHost(starting), ['waiting', false]);
+  t.deepEqual(await pair.copyToNewHost(starting, 61_000), ['done', false]);
+  t.deepEqual(await pair.copyToNewHost({}), ['done', true]);
+});
 
 asRoot("K6: b gets a's files with their owners, and saves its own", async (t) => {
   const pair = new Pair(
