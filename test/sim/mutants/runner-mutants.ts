@@ -156,7 +156,13 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
       ),
     ],
     story: 'a-failure-outlasts-its-kill',
-    promise: { mustHold: 'r-d runs failed once' },
+    promise: { mustHold: 'r-e runs failed once' },
+    cover: {
+      argument:
+        'A master does not recover before it has released its role (F10). ' +
+        'Kept for hosts without a lease, and for maintenance.',
+      edits: [editorOf(`${CORE}/runner-parts.ts`)(' && !owesRole', '')],
+    },
   },
   {
     name: 'after maintenance a service counts as running before its status',
