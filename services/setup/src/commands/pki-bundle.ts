@@ -21,7 +21,7 @@ interface BundleOptions {
   readonly to?: string;
 }
 
-/** Runs `koi-setup pki bundle`: writes a tar archive with a new key, the certificates and koi.yaml of one host or user. */
+/** Runs `koi-setup pki bundle`: packs a new key, the certificates and koi.yaml for one host or user. */
 export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { terminal }) => {
   const { to, tlsOnly = false } = options;
   if (to === undefined && terminal.outIsTerminal) {

@@ -48,6 +48,7 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, _, opti
     return [{ kind: 'replace-tls', host, from: holder, part: 'certificate', title }];
   });
   const spread = spreadAuthority(holder, hosts);
+  const keeper = holdersAfterSpread(holder, hosts).at(-1) ?? holder;
   const isReplacing = certificatesIn(holder.facts.authority).length > 1;
   return [
     {
@@ -64,7 +65,7 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, _, opti
     ...spread,
     remark(
       'administrators and readers keep their certificates. To give one of them a new one, ' +
-        `run \`koi-setup pki bundle NAME --tls-only --to NAME.tar\` on ${holdersAfterSpread(holder, hosts).at(-1)?.name}`,
+        `run \`koi-setup pki bundle NAME --tls-only --to NAME.tar\` on ${keeper.name}`,
     ),
   ];
 };

@@ -234,7 +234,8 @@ function planReplacement({ seen, holder, people, issued }: Replacement): readonl
 
 function adviceOn(people: readonly string[], holder: Host): readonly Step[] {
   const locked = remark(
-    `these administrators and readers are now locked out: ${people.join(', ')}. For each one who should keep access, run ` +
+    `these administrators and readers are now locked out: ${people.join(', ')}. ` +
+      'For each one who should keep access, run ' +
       `\`koi-setup pki renew NAME && koi-setup pki bundle NAME --tls-only --to NAME.tar\` on ${holder.name}`,
   );
   return [

@@ -98,7 +98,8 @@ function authorityWarnings(
   if (cluster?.leader && holders.length - witnesses.length >= 2)
     return witnesses.map(
       ({ name }) =>
-        `the witness ${name} has a copy of the CA that is no longer needed: run \`koi-setup renew-certificates\` to delete it`,
+        `the witness ${name} has a copy of the CA that is no longer needed: ` +
+        'run `koi-setup renew-certificates` to delete it',
     );
   const [only, second] = holders;
   if (only === undefined || second !== undefined || hosts.length === 1) return [];

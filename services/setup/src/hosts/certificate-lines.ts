@@ -42,7 +42,7 @@ export const UNPACK_BUNDLE = inTurn(
   SYNC,
 );
 
-/** Releases up to 0.4.0 lack this command, which gives exit code 2. They need the keys, and their upgrade drops them. */
+/** Releases up to 0.4.0 lack this command, and exit with code 2. They need the keys until their upgrade. */
 const DROP_KEYS = '{ koi-setup drop-keys || [ $? = 2 ]; }';
 
 /** Moves one staged file into place, unless it belongs to an entry that was changed later on this host. */
@@ -109,7 +109,8 @@ export const CERTIFICATE_LINES: Lines = {
   'start-failed': ({ host }) =>
     on(
       host,
-      'for unit in koi-elector koi-runner; do ! systemctl -q is-failed $unit || systemctl start --no-block $unit || exit; done',
+      'for unit in koi-elector koi-runner; do ' +
+        '! systemctl -q is-failed $unit || systemctl start --no-block $unit || exit; done',
     ),
   'copy-authority'({ host, from }) {
     const unpack = inTurn(

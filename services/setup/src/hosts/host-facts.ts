@@ -60,7 +60,9 @@ const QUESTIONS = {
   authority: `cat ${PKI}/ca.pem`,
   unfinished: `cat ${UNFINISHED}`,
   rebootDue: `cat ${REBOOT_DUE}`,
-  noteFiles: `ls -d ${HANDED_BACK} ${UPGRADE_FILE} ${UNWATCHED} ${PKI_STAGE} ${REPLACED_AUTHORITIES} ${PKI}/nodes/*/host.pem ${UNFINISHED_CONFIG}*`,
+  noteFiles:
+    `ls -d ${HANDED_BACK} ${UPGRADE_FILE} ${UNWATCHED} ` +
+    `${PKI_STAGE} ${REPLACED_AUTHORITIES} ${PKI}/nodes/*/host.pem ${UNFINISHED_CONFIG}*`,
   units: 'for unit in elector runner; do systemctl -q is-active koi-$unit && echo $unit; done',
   enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };

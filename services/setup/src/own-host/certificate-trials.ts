@@ -76,7 +76,7 @@ export async function whyNotLockedOut(
   return undefined;
 }
 
-/** Calls an elector as a reader, with a certificate from `signer` that exists only in memory. Returns the error, if any. */
+/** Calls an elector as a reader, with a new certificate from `signer`. Returns the error, if any. */
 async function visit(
   { cluster, authorities }: Pki,
   signer: Authority,

@@ -52,7 +52,7 @@ test('status warns as long as only one host has the CA, or a witness has it with
   t.notRegex(await warnings(), /has the CA/, 'a host that is off may have it');
 });
 
-test('renew-certificates keeps a key, unless any copy of the CA has a certificate that calls for a new one', async (t) => {
+test('renew-certificates keeps a key, unless any copy of the CA calls for a new one', async (t) => {
   const world = clusterOf(WITH_WITNESS);
   const keys = () => world.hosts.map(({ disk }) => disk.read(KEY) === 'first key');
   await command(renew, [], { via: 'a' })(world, quietSession());
