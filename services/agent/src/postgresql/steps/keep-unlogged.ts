@@ -24,6 +24,8 @@ import { durableEndOf } from '../server/wal-end.ts';
 export const OWN_WAL_ONLY = [
   ['restore_command', 'false'],
   ['recovery_target_timeline', 'current'],
+  // In single-user mode, newer versions fail when they prepare for a standby's queries.
+  ['hot_standby', 'off'],
 ] as const;
 
 function mayLose({ settings }: Instance): boolean {
