@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { Invocation } from '../core/facts/invocation.ts';
 import { diskErrorIn as inMysqlLog } from '../mysql/disk-errors.ts';
-import { diskErrorIn as inPostgresLog } from '../postgresql/disk-errors.ts';
+import { hidesErrors, diskErrorIn as inPostgresLog } from '../postgresql/disk-errors.ts';
 import { diskErrorIn as inRedisLog } from '../redis/disk-errors.ts';
 import type { Agent } from './database.ts';
 import { type DataState, DiskRecovery, FAULT_FILE } from './disk-recovery.ts';
@@ -27,6 +27,7 @@ function hostWith(t: ExecutionContext, log: string) {
       places: () => ({ data, log: join(data, 'log'), note: FAULT_FILE }),
       restartsItself: true,
       errorIn: inPostgresLog,
+      hidesErrors,
       flush: () => {
         server.flushes += 1;
         return server.flush();
@@ -39,6 +40,7 @@ function hostWith(t: ExecutionContext, log: string) {
       isSealing: false,
     } as Invocation;
     return async (state: DataState) => {
+      await recovery.tend(invocation);
       await recovery.observe(state, invocation, true);
       await recovery.tend(invocation);
       return await recovery.observe(state, invocation, true);
@@ -77,6 +79,25 @@ test('the server is not made to flush while koi cannot sync the file', async (t)
   symlinkSync('/dev/null', join(data, 'base/16384'));
   t.regex((await startAgent()('ready')).diskChecks?.[0]?.text ?? '', /base\/16384: EINVAL/);
   t.is(server.flushes, 0);
+});
+
+test('an exit counts as an I/O error until the next flush, unless the log shows that it was none', async (t) => {
+  const translated =
+    '2027-01-10 12:00:00 UTC [7] PANIK:  konnte Datei nicht fsyncen: Eingabe-/Ausgabefehler\n';
+  for (const [log, count] of [
+    [translated, 1],
+    ['', 1],
+    [START, 0],
+  ] as const) {
+    const { server, startAgent } = hostWith(t, log);
+    const status = startAgent();
+    t.deepEqual((await status('stopped')).diskChecks, []);
+    await status('running');
+    t.is((await status('stopped')).diskChecks?.length, count);
+    await status('running');
+    t.deepEqual((await status('ready')).diskChecks, []);
+    t.is(server.flushes, count);
+  }
 });
 
 test('a new copy of the data ends the check', async (t) => {

@@ -6,7 +6,12 @@ import { join, resolve } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Invocation } from '../core/facts/invocation.ts';
-import { type DiskErrorFacts, diskErrorCheck, failedOperation } from '../core/rules/disk-errors.ts';
+import {
+  type DiskErrorFacts,
+  diskErrorCheck,
+  failedOperation,
+  UNKNOWN_CAUSE,
+} from '../core/rules/disk-errors.ts';
 import type { CommonSnapshot } from '../core/synchronous/facts/snapshot.ts';
 import type { Agent } from './database.ts';
 import { rareTextOf, removeDurably, replaceDurably } from './owned-files.ts';
@@ -48,6 +53,8 @@ export interface RecoveringServer {
   readonly restartsItself?: true;
   /** Returns the last I/O error since the server's last start. `isRunning`: only one that has crashed it counts. */
   errorIn(log: string, isRunning: boolean): LoggedError | undefined;
+  /** Whether an I/O error could end the server without a line that `errorIn` finds. `log`: empty if there is none. */
+  hidesErrors?(log: string): boolean;
   /** Makes the server write and sync its data. Rejects unless it has done so. */
   flush(): Promise<void>;
 }
@@ -76,6 +83,10 @@ export class DiskRecovery {
   #log: { readonly stamp: string; readonly error: LoggedError | undefined } | undefined;
   #readAt: Instant = Number.NEGATIVE_INFINITY;
   #reading: Promise<void> | undefined;
+  /** Whether the server has exited by itself, and its log has not been searched since. */
+  #hasExited = false;
+  /** Whether the present call has observed the server yet. Its steps may stop the server afterwards. */
+  #hasObserved = false;
   #isWorking = false;
   #nextAttempt: Instant = 0;
   #pause = PAUSE_MIN;
@@ -91,7 +102,12 @@ export class DiskRecovery {
     invocation: Invocation,
     isThorough: boolean,
   ): Promise<DiskErrorFacts> {
+    const wasRunning = this.#state === 'running' || this.#state === 'ready';
+    const isUnasked =
+      invocation.action === 'status' && (invocation.isPromoted || !this.#hasObserved);
+    if (state === 'stopped' && wasRunning && isUnasked) this.#hasExited = true;
     this.#state = state;
+    this.#hasObserved = true;
     // Clients wait for these calls.
     if (state === 'absent' || ['demote', 'stop'].includes(invocation.action)) return {};
     const isDue = isThorough && !invocation.isSealing && now() - this.#readAt >= READ_EVERY;
@@ -112,6 +128,7 @@ export class DiskRecovery {
    * rejects: the check reports a failure.
    */
   async tend({ action, host, isSealing }: Invocation): Promise<void> {
+    this.#hasObserved = false;
     const fault = this.#fault;
     if (fault === undefined || this.#isWorking || this.#state === 'absent') return;
     const mayTry = action === 'status' && !isSealing && this.#state === 'ready';
@@ -159,10 +176,10 @@ export class DiskRecovery {
   async #searchLog(isRunning: boolean): Promise<void> {
     if (isRunning && !this.#server.restartsItself) return;
     const { log } = this.#server.places();
-    if (log === undefined || !existsSync(log)) return;
-    const found = await stat(log);
+    const found = log !== undefined && existsSync(log) ? await stat(log) : undefined;
+    if (log === undefined || !found?.isFile()) return this.#noteExit('');
     const stamp = `${found.size} ${found.mtimeMs} ${isRunning}`;
-    if (!found.isFile() || stamp === this.#log?.stamp) return;
+    if (stamp === this.#log?.stamp && !this.#hasExited) return;
     await using handle = await open(log);
     const position = Math.max(0, found.size - LOG_END);
     const { buffer, bytesRead } = await handle.read({ buffer: Buffer.alloc(LOG_END), position });
@@ -171,8 +188,16 @@ export class DiskRecovery {
     const error = this.#server.errorIn(position > 0 ? text.replace(/^.*/, '') : text, isRunning);
     const known = this.#log?.error?.identity;
     this.#log = { stamp, error };
+    this.#noteExit(text);
     if (error === undefined || (known !== undefined && error.identity === known)) return;
     this.#fault = { error: error.text };
+  }
+
+  /** Without a log that would show an I/O error, any exit may have been one. */
+  #noteExit(log: string): void {
+    if (this.#hasExited && this.#server.hidesErrors?.(log))
+      this.#fault ??= { error: UNKNOWN_CAUSE };
+    this.#hasExited = false;
   }
 
   /**

@@ -28,6 +28,13 @@ export function diskErrorIn(log: string, isRunning: boolean): LoggedError | unde
     .findLast(({ text }) => namesDiskError(text));
 }
 
+/** Whether a log lacks the usual lines of the plain format in English. It may be CSV, JSON or translated. */
+export function hidesErrors(log: string): boolean {
+  return !/\bLOG: {2}(starting PostgreSQL|database system|(checkpoint|restartpoint) starting)/.test(
+    log,
+  );
+}
+
 /** A standby flushes only at a checkpoint that it has replayed, and an idle primary makes none by itself. */
 async function flush(instance: Instance): Promise<void> {
   const checkpoint = () => instance.withServer(FLUSH_MAX, (session) => session.run('checkpoint'));
@@ -50,6 +57,7 @@ export function recoveringPostgres(instance: Instance): RecoveringServer {
     places: () => ({ data: instance.data, log: instance.log, note: FAULT_FILE }),
     restartsItself: true,
     errorIn: diskErrorIn,
+    hidesErrors,
     flush: () => flush(instance),
   };
 }

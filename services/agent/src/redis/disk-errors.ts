@@ -10,7 +10,7 @@ import {
   type RecoveringServer,
 } from '../io/disk-recovery.ts';
 import { becomesTrue } from '../io/waiting.ts';
-import { configurationIn, hasOwnLog } from './configuration.ts';
+import { configurationIn, hasOwnLog, wantsAof } from './configuration.ts';
 import { FILE_NAMES } from './core/disk-data.ts';
 import { publicLogLine } from './core/public-texts.ts';
 import type { RedisInstance } from './instance.ts';
@@ -60,6 +60,8 @@ export function recoveringRedis(instance: RedisInstance): RecoveringServer {
       return { data: directory, log: hasOwnLog(configuration) ? log : undefined, note };
     },
     errorIn: diskErrorIn,
+    // Only a server with an append-only file exits because of an I/O error.
+    hidesErrors: (log) => log === '' && wantsAof(configurationIn(instance.settings.configuration)),
     flush: () => flush(instance),
   };
 }

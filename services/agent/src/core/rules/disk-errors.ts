@@ -11,6 +11,9 @@ const ERROR_WORDS =
 /** Their numbers in Linux. */
 export const ERROR_NUMBER = '(5|30|74|116|117|121)(?!\\d)';
 
+/** Stands for the error of a server that has exited, and whose log koi cannot search. */
+export const UNKNOWN_CAUSE = 'unknown';
+
 /** What a snapshot says about I/O errors. */
 export interface DiskErrorFacts {
   /** The I/O error that has ended a stopped server. */
@@ -56,9 +59,13 @@ export function diskErrorCheck(
   now: Instant,
 ): Check {
   const attempt = trouble === undefined ? '' : ` The last attempt has failed: ${trouble}.`;
+  const cause =
+    error === UNKNOWN_CAUSE
+      ? 'the server has exited, and koi cannot rule out an I/O error, since there is no plain log file in English. ' +
+        'koi therefore has the server write its data until that works'
+      : `the server has failed with an I/O error: ${error}. koi repeats that operation until it works`;
   const text =
-    `the server has failed with an I/O error: ${error}. koi repeats that operation until it works.${attempt} ` +
-    'Check the disk and its file system. ' +
+    `${cause}.${attempt} Check the disk and its file system. ` +
     `If files are damaged and another host is the primary, run ${rebuildCommand(host)}`;
   return checkOf('disk-has-recovered', 'failed', text, now, isPromoted ? undefined : 'serving');
 }
