@@ -142,6 +142,7 @@ const PURE_FILES = [
   'config/lost-lease-times',
   'config/timing-rules',
   'protocol/bulletin',
+  'protocol/exclusion',
   'protocol/in-sync-set',
   'protocol/leftover',
   'protocol/link-fault',
