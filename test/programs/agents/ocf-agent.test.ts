@@ -224,6 +224,25 @@ withCgroups('an agent that has lost its PID file is demoted while its processes 
   t.is(run('status', { monitor: 7 }, variables), 'monitor 0');
 });
 
+withCgroups(
+  'a promotable agent that has lost its PID file is neither started twice nor left running',
+  (t) => {
+    const { service, run } = open(t, 'yes');
+    const variables = { KOI_CGROUP: openCgroupPlace(service.folder) };
+    t.teardown(() => removeCgroup(variables.KOI_CGROUP));
+    for (const [start, end] of [
+      ['start', 'stop'],
+      ['promote', 'demote'],
+    ] as const) {
+      run(start, {}, { ...variables, WORKER: '1' });
+      t.is(run('demote', {}, variables), 'demote monitor 0');
+      t.regex(run('status', { monitor: 7 }, variables), /its processes are still running.* 1$/);
+      t.regex(run(end, { monitor: 7 }, variables), /koi is killing them.* 0$/);
+      t.false(readPopulated(variables.KOI_CGROUP));
+    }
+  },
+);
+
 test('the status names storage that outlasts a kill, as add-service does, and warns of DRBD', (t) => {
   const { service, run } = open(t, 'no');
   const health = join(service.tell, 'health');

@@ -11,6 +11,8 @@ const SPARES = Array.from({ length: 8 }, (_, index) => `spare-${index}`);
 
 export class BootFiles<Name extends string> {
   readonly #directory: string;
+  /** The last texts of the files that `keep` has seen. */
+  readonly #kept = new Map<string, string>();
 
   constructor(directory: string) {
     // This normalizes the path once. `pathOf` runs dozens of times a second.
@@ -71,6 +73,19 @@ export class BootFiles<Name extends string> {
   }
 
   remove(...names: readonly Name[]): void {
-    for (const name of names) rmSync(this.pathOf(name), { force: true });
+    for (const name of names) {
+      rmSync(this.pathOf(name), { force: true });
+      this.#kept.delete(name);
+    }
+  }
+
+  /** Writes those of these files again that somebody else has removed since the last call. */
+  keep(...names: readonly Name[]): void {
+    for (const name of names) {
+      const text = textOf(this.pathOf(name)) ?? this.#kept.get(name);
+      if (text === undefined) continue;
+      this.#kept.set(name, text);
+      this.write(name, text);
+    }
   }
 }

@@ -135,6 +135,8 @@ export class RedisInstance {
       settings: serverSettingsIn(call.values, call.password),
     };
     if (!this.run.has('server')) this.#findUnnotedServer();
+    // Each of these is a doubt about the data of the running server.
+    if (this.run.has('server')) this.run.keep('loaded', 'foreign', 'writable');
   }
 
   /**
