@@ -61,10 +61,15 @@ export function undoneSwitchoverReason(decisions: readonly Decision[]): string |
   return ownSwitchover('switchback', decisions)?.text;
 }
 
+/** M20: returns the host that has handed over because of its full disk, if that was the last change of master. */
+export function hostWithFullDisk(decisions: readonly Decision[]): string | undefined {
+  return ownSwitchover('full-disk', decisions)?.subject;
+}
+
 /** M20: returns why the master hands over, if the last switchover is due to its full disk. */
 export function fullDiskReason(decisions: readonly Decision[]): string | undefined {
-  const decision = ownSwitchover('full-disk', decisions);
-  return decision && `a disk of ${decision.subject} is full`;
+  const host = hostWithFullDisk(decisions);
+  return host && `a disk of ${host} is full`;
 }
 
 /** Returns the decision by which koi itself has begun the last change of master, if it has this rule. */

@@ -2,8 +2,9 @@
 import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import { ROOM_CHECK, VOLUME_ROOM_CHECK } from '@koi/lib/protocol/service-health';
 import test from 'ava';
-import { setOf } from '../choice/rule-input.fixture.ts';
+import { setOf, situation } from '../choice/rule-input.fixture.ts';
 import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
+import { unelectable } from './host-causes.ts';
 import { verdictOf } from './verdict.ts';
 
 const FULL = { result: 'failed', text: '/db is full', prevents: 'serving' } as const;
@@ -26,4 +27,11 @@ test('a full disk is named before the commits that a standby lacks because of it
     { inSync: [setOf(['r'])] },
   );
   t.regex(view.blocked[0] ?? '', /^db on s fails the check disk-has-room: \/db is full/);
+});
+
+test('a host that has handed over is not expected to catch up without room', (t) => {
+  const about = { number: 1, at: 0, term: 1, epoch: 1, text: '', rejected: [] };
+  const decisions = [{ ...about, kind: 'decision', rule: 'full-disk', subject: 's' } as const];
+  const input = situation({ s: {} }, { master: 'r', inSync: [setOf(['r'])], decisions });
+  t.regex(unelectable('s', input)?.remedy ?? '', /^free up space on s/);
 });

@@ -7,6 +7,7 @@ import {
   type FailedCheck,
 } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
+import { hostWithFullDisk } from '../choice/switchover-trial.ts';
 import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import { type Cause, planned, type ReasonCode, unplanned } from '../facts/reason.ts';
 
@@ -59,7 +60,11 @@ export function unelectable(host: string, input: RuleInput): Cause | undefined {
   if (report?.mode === 'passive' && report.declined === undefined) return undefined;
   if (input.charter.stopped.includes(host)) return stoppedHost(host, input.charter);
   const predicate = PREDICATES[rule];
-  const remedy = REMEDIES[rule]?.(host);
+  // No check runs while its server tries to start on that disk.
+  const mayBeFull = rule === 'not-in-sync' && hostWithFullDisk(input.charter.decisions) === host;
+  const remedy = mayBeFull
+    ? `free up space on ${host} if its disk is still full, and wait until it has caught up`
+    : REMEDIES[rule]?.(host);
   const code = CODES[rule] ?? 'not-electable';
   if (predicate !== undefined && rule !== 'not-in-sync')
     return unplanned(code, `${host} ${predicate}`, { host, remedy });
