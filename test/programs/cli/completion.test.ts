@@ -302,7 +302,11 @@ test('koi-admin accepts every candidate', async (t) => {
       t.true(options.length > 2);
       for (const option of options.filter((one) => one !== '--help')) {
         const [first] = await offers(...command, `${option}=`);
-        const values: Readonly<Record<string, string>> = { '--timeout': '5s', '--elector': 'a:1' };
+        const values: Readonly<Record<string, string>> = {
+          '--timeout': '5s',
+          '--elector': 'a:1',
+          '--key': 'ab'.repeat(32),
+        };
         const value = first === '/' ? 'x' : first?.replace(`${option}=`, '');
         const args = [...command, ...given, option];
         const taken = [args, [...args, value ?? values[option] ?? '1']].map((words) =>

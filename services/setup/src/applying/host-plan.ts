@@ -113,7 +113,8 @@ function planAddition(host: FoundHost, { hosts, cluster }: ClusterState, isResum
   )
     return obstructed(
       `the host at ${host.destination} is an earlier machine named ${name}, which was replaced`,
-      `correct the address of ${name} in ${CLUSTER_FILE}. To use this machine again, run \`koi-setup add-host ${name}\``,
+      `correct the address of ${name} in ${CLUSTER_FILE}. ` +
+        `To use this machine again, run \`koi-setup add-host ${name}\``,
     );
   // An outdated checkout must not undo a removal, so this needs the command of its own.
   if (facts.config !== undefined && isRemoved(cluster, name) && !isResumed)

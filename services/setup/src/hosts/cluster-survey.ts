@@ -184,7 +184,7 @@ export async function forgetHosts(
   );
 }
 
-/** P14: an earlier machine may answer at the address of its successor, and must not get that one's files or a new key. */
+/** P14: an earlier machine may answer at its successor's address, and must not get that host's files or a new key. */
 function unlessReplaced(found: Member | string, cluster: Cluster | undefined): Member | string {
   if (typeof found === 'string' || isRemoved(cluster, found.name)) return found;
   if (excludedKey(cluster, found) === undefined) return found;

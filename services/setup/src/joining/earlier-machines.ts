@@ -56,7 +56,8 @@ function requireNoSuccessor(name: string, key: string, { cluster }: Survey): voi
   if (set === undefined) return;
   throw refused(
     `${what}. It may lack data of ${set.service}, for which ${name} still counts as in sync`,
-    `if its successor has never had that data, run \`koi-admin admit ${name} --key ${key}\`, and then this command again`,
+    `if its successor has never had that data, run \`koi-admin admit ${name} --key ${key}\`, ` +
+      'and then this command again',
     `otherwise delete its data, /etc/koi/koi.yaml, /etc/koi/tls and /var/lib/koi, and add it as a new machine`,
   );
 }

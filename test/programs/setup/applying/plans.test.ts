@@ -356,7 +356,7 @@ test('a service that the directory lacks stays, until it is named', async (t) =>
   t.like(await checkout.diff(world), { code: 0 });
 });
 
-test('P14: apply removes a host that the cluster has forgotten, and an outdated checkout does not admit it again', async (t) => {
+test('P14: apply removes a forgotten host, and an outdated checkout does not admit it again', async (t) => {
   const world = describedCluster({ voters: 'abc', runners: 'abd' });
   lose(world, 'd');
   world.commit({ runners: ['a', 'b'] });
