@@ -238,8 +238,8 @@ export type DataReport = Message<"koi.cluster.v1.DataReport"> & {
 
   /**
    * How koi knows that, lower-case with hyphens. For no loss: "in-sync", "handed-over" or "same-server". For a possible one:
-   * "asynchronous", "copied-files", "failed-check", "unlogged-tables" or "not-replicated". For an accepted one:
-   * "accept-loss" or "may-lose".
+   * "asynchronous", "copied-files", "failed-check", "unlogged-tables", "not-replicated" or "checks-unknown". For an
+   * accepted one: "accept-loss" or "may-lose".
    *
    * @generated from field: string reason = 3;
    */

@@ -3,7 +3,7 @@ import { IN_SYNC_SETS_MAX, type InSyncSet } from '@koi/lib/protocol/in-sync-set'
 import type { ServiceReport } from '@koi/lib/protocol/report';
 import { KNOWN_AGENTS } from '@koi/lib/protocol/reported-agent';
 import type { Charter } from '../facts/charter.ts';
-import type { DataReason, DataReport } from '../facts/failover.ts';
+import { type DataReason, type DataReport, LOSS_BY_REASON } from '../facts/failover.ts';
 import { CHOICE_RULES } from '../facts/rule-names.ts';
 import type { RuleInput } from './rule-input.ts';
 import { NO_DATA, serviceOf } from './seal-answers.ts';
@@ -57,6 +57,8 @@ function reportOf(
   const digests = after?.digests ?? '';
   const reason = reasonByPolicy(set, digests);
   if (lacksRows(after) && reason !== 'asynchronous') return report('unlogged-tables');
+  // Only the last master has reported its checks, and a leader that has started since then has not seen them.
+  if (before === undefined && LOSS_BY_REASON[reason] === 'none') return report('checks-unknown');
   // Files that were handed over in order are whole, whatever they contain.
   const givesUpSome = digests.includes(' may-lose=') && !isOfFiles(digests);
   return report(givesUpSome && reason !== 'asynchronous' ? 'may-lose' : reason);

@@ -15,6 +15,7 @@ export const LOSS_BY_REASON = {
   'failed-check': 'possible',
   'unlogged-tables': 'possible',
   'not-replicated': 'possible',
+  'checks-unknown': 'possible',
   'accept-loss': 'accepted',
   'may-lose': 'accepted',
 } as const;

@@ -152,3 +152,13 @@ for (const [title, set, service, reason, order] of ROWS) {
     ]);
   });
 }
+
+test('the report does not rule out a loss if the leader has never heard the last master', (t) => {
+  const history = new History();
+  history.add('only-one', 'a');
+  const charter = { ...foundingCharter(), decisions: history.decisions, inSync: [SET] };
+  const roster = new Map([['b', { report: { services: [serviceReportOf('db')] } }]]);
+  t.like(dataReports('b', { charter, roster } as unknown as RuleInput), [
+    { service: 'db', reason: 'checks-unknown' },
+  ]);
+});

@@ -38,6 +38,9 @@ const TEXTS: Readonly<Record<DataReason, (about: Circumstances) => string>> = {
     'cleanly keeps them',
   'not-replicated': ({ from, to }) =>
     `koi does not replicate its data, and so cannot tell whether ${to} has all that ${from} had`,
+  'checks-unknown': ({ from }) =>
+    'the commits that had waited for a standby are there. But the leader has no report from ' +
+    `${from}, and so cannot tell whether that host also had data that is not replicated`,
   'accept-loss': ({ to }) => `LOSS ACCEPTED: the commits that ${to} did not have are lost. ${LOOK}`,
   'may-lose': () => `${NOTHING}, except for the kinds of data that its "may-lose" setting gives up`,
 };
