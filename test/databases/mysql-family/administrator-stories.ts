@@ -228,6 +228,10 @@ export function testActs(kind: ServerKind): void {
 
   test('a table past the binary log fails a check, and a standby with a filter is copied', async (t) => {
     const [primary, standby] = await trial.untilSettled();
+    trial.sql(primary, "set global init_connect = 'set sql_log_bin = 0'");
+    t.regex(await trial.untilCheck(primary, 'logs-everything', 'failed'), /^init_connect turns/);
+    trial.sql(primary, "set global init_connect = ''");
+    await trial.untilCheck(primary, 'logs-everything', 'passed');
     trial.sql(primary, 'set sql_log_bin = 0; create table shop.unlogged (number int)');
     t.regex(
       await trial.untilCheck(primary, 'standbys-have-all-tables', 'failed'),

@@ -122,6 +122,7 @@ export class MysqlUpkeep {
       confirms,
       waits,
       skips,
+      'init_connect',
     ]);
     const wrong = Object.entries(wanted).filter(([name, value]) => values.get(name) !== value);
     const pauses = isPaused(instance, serverStatus);
@@ -161,6 +162,7 @@ export class MysqlUpkeep {
         ...filtersOf(serverStatus),
         ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips]),
       ],
+      atLogin: primary && values.get('init_connect'),
       applier: channel && {
         error: channel.executeError,
         isStopped:

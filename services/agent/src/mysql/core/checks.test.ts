@@ -16,6 +16,7 @@ const SOUND: MysqlFacts = {
   unknownEvents: [],
   unsafeTables: [],
   importers: undefined,
+  atLogin: 'SET NAMES utf8mb4',
   missingTables: [],
   unread: undefined,
   isUnreadForLong: false,
@@ -25,6 +26,7 @@ for (const [title, changes, names] of [
   ['a sound server', {}, []],
   ['a replication filter', { filters: ['replicate_do_db=shop'] }, ['replicates-everything']],
   ['an import past the binary log', { importers: ['7'] }, ['logs-everything']],
+  ['logins that skip the binary log', { atLogin: 'SET @@SQL_LOG_BIN=OFF' }, ['logs-everything']],
   ['a standby whose account is refused', { refusal: 'error 1045' }, ['confirms']],
   ['a foreign replica that confirms', { suspects: ['feed'] }, ['only-own-confirmations']],
 ] as const) {

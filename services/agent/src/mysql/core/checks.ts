@@ -30,6 +30,8 @@ export interface MysqlFacts {
   readonly unsafeTables: readonly string[];
   /** Of a primary during an import past its binary log: the connections that may be importing. */
   readonly importers: readonly string[] | undefined;
+  /** Of a primary: the statements of `init_connect`, which it runs for each new client. */
+  readonly atLogin: string | undefined;
   /** Of a primary: its tables that standbys lack, as "crm.customer on b". */
   readonly missingTables: readonly string[];
   /** Why the server's accounts and events cannot be read. */
@@ -46,6 +48,24 @@ function some(names: readonly string[]): string {
 /** Returns `text` for a short list of the names, or undefined if there are none. */
 function ifAny(names: readonly string[], text: (names: string) => string): string | undefined {
   return names.length === 0 ? undefined : text(some(names));
+}
+
+function unloggedImport(importers: readonly string[]): string {
+  const untilClosed = ifAny(
+    importers,
+    (names) => `once connection ${names} has closed: KILL it if it is not importing anything`,
+  );
+  return (
+    'an import with GTIDs is bypassing the binary log: create dumps with --set-gtid-purged=OFF. ' +
+    `koi will make new copies for the standbys ${untilClosed ?? 'now'}`
+  );
+}
+
+function unloggedLogins(atLogin: string): string | undefined {
+  return /\bsql_log_bin\s*:?=\s*['"]?(0|off|false)\b/i.test(atLogin)
+    ? 'init_connect turns sql_log_bin off, so the standbys lack what clients write. Remove that statement, ' +
+        'have the clients reconnect, and run "koi-setup rebuild-standby" for each standby'
+    : undefined;
 }
 
 const NO_CONFIRMATIONS = 'Turn off semi-synchronous replication on that replica';
@@ -92,14 +112,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
   },
   {
     name: 'logs-everything',
-    failure: ({ importers }) =>
-      importers &&
-      'an import with GTIDs is bypassing the binary log: create dumps with --set-gtid-purged=OFF. ' +
-        'koi will make new copies for the standbys ' +
-        (ifAny(
-          importers,
-          (names) => `once connection ${names} has closed: KILL it if it is not importing anything`,
-        ) ?? 'now'),
+    failure: ({ importers, atLogin = '' }) =>
+      importers === undefined ? unloggedLogins(atLogin) : unloggedImport(importers),
   },
   {
     name: 'standbys-have-all-tables',
