@@ -56,14 +56,21 @@ here('P14: a dead voter that was removed stays out, until add-host admits it', a
   await database.assertNoLoss(t, ['a', 'b', 'c']);
 });
 
-here('P14: a replaced machine stays out while its successor is off, until add-host admits it', async (t) => {
-  t.timeout(600_000);
-  const [old, successor] = ['c', 'd'].map((name) => cluster.network.addressOf(name));
-  await lose('c');
-  await type('a', `koi-setup add-host c=${successor} --package koi.deb --yes`);
-  await cluster.cutPower('d');
-  await cluster.until('c is no longer in sync', ({ replicated }) => replicated[0]?.inSync.length === 2);
-  await bootInVain(t, 'c', /the key of an earlier machine named c/);
-  await type('a', `koi-setup add-host c=${old}`);
-  await database.assertNoLoss(t, ['a', 'b', 'c']);
-});
+here(
+  'P14: a replaced machine stays out while its successor is off, until add-host admits it',
+  async (t) => {
+    t.timeout(600_000);
+    const [old, successor] = ['c', 'd'].map((name) => cluster.network.addressOf(name));
+    await type('a', `ssh-keyscan ${old} ${successor} >>.ssh/known_hosts`);
+    await lose('c');
+    await type('a', `koi-setup add-host c=${successor} --package koi.deb --yes`);
+    await cluster.cutPower('d');
+    await cluster.until(
+      'c is no longer in sync',
+      ({ replicated }) => replicated[0]?.inSync.length === 2,
+    );
+    await bootInVain(t, 'c', /the key of an earlier machine named c/);
+    await type('a', `koi-setup add-host c=${old}`);
+    await database.assertNoLoss(t, ['a', 'b', 'c']);
+  },
+);

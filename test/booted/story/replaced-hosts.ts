@@ -99,7 +99,8 @@ here('a standby goes on without the others, which cannot lead when they come bac
         undefined,
     );
   }
-  for (const host of lost) await cluster.guest(host).untilSucceeds('systemctl is-failed koi-runner');
+  for (const host of lost)
+    await cluster.guest(host).untilSucceeds('systemctl is-failed koi-runner');
   t.deepEqual(await cluster.membership(), after);
   await database.writer.untilWrites(performance.now(), 60_000);
   t.deepEqual(await database.missingRows(survivor, [...database.writer.confirmed]), []);

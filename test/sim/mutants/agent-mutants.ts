@@ -75,7 +75,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a configuration with a mistake is no failed check',
     rule: 'A4',
-    edits: [readiness('[...situation.checks, ...common,', '[...common,')],
+    edits: [readiness('    ...situation.checks,\n', '')],
     story: 'a-standby-has-a-mistake-in-its-configuration',
     promise: { mustHold: 'the leader does not say READY at the end' },
   },
