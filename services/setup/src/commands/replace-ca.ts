@@ -54,8 +54,8 @@ interface Replacement {
   readonly seen: Survey;
   /** The host on which the new CA is made. */
   readonly holder: Member;
-  /** The administrators and readers that any copy of the CA knows. */
-  readonly people: readonly string[];
+  /** The administrators and readers, each with the hosts whose copy of the CA knows them. */
+  readonly people: ReadonlyMap<string, readonly string[]>;
   /** The certificate that the holder's directory has for each member, or an empty text. */
   readonly issued: readonly string[];
 }
@@ -95,12 +95,11 @@ async function surveyReplacement(
     // This fails if the host or one of its daemons has an earlier release.
     await ask(executor, member, { step: 'ask-daemons' });
   }
-  const lists = await Promise.all(
-    holdersAmong(members, via.facts.trusted).map((host) =>
-      ask(executor, host, { step: 'list-people' }),
-    ),
-  );
-  const people = [...new Set(lists.flatMap((list) => list.people ?? []))].toSorted();
+  const people = new Map<string, readonly string[]>();
+  for (const host of holdersAmong(members, via.facts.trusted)) {
+    const { people: known = [] } = await ask(executor, host, { step: 'list-people' });
+    for (const name of known) people.set(name, [...(people.get(name) ?? []), host.name]);
+  }
   const issued = await Promise.all(members.map(({ name }) => executor.issued(holder, name)));
   return { seen, holder, people, issued };
 }
@@ -217,9 +216,9 @@ function planReplacement({ seen, holder, people, issued }: Replacement): readonl
   ];
   const leaves = 'the old keys may still be accepted';
   return [
-    ...(people.length === 0
+    ...(people.size === 0
       ? []
-      : [remark(`note: the certificates of ${people.join(', ')} will stop working`)]),
+      : [remark(`note: the certificates of ${[...people.keys()].join(', ')} will stop working`)]),
     ...untilRetired.map((step) => ({ ...step, leaves })),
     remember,
     ...spread.filter(isLast),
@@ -228,18 +227,22 @@ function planReplacement({ seen, holder, people, issued }: Replacement): readonl
       `the CA and the keys of ${namesOf(members)} have been replaced. ` +
         `Each elector (${namesOf(electors)}) has just refused a certificate from the old CA`,
     ),
-    ...adviceOn(people, holders.at(-1) ?? holder),
+    ...adviceOn(people, holders),
   ];
 }
 
-function adviceOn(people: readonly string[], holder: Host): readonly Step[] {
+function adviceOn(people: Replacement['people'], holders: readonly Host[]): readonly Step[] {
+  const named = [...people].map(([name, knownOn]) => {
+    const host = holders.findLast((one) => knownOn.includes(one.name));
+    return `${name} (${host === undefined ? 'needs a new `pki issue`' : `on ${host.name}`})`;
+  });
   const locked = remark(
-    `these administrators and readers are now locked out: ${people.join(', ')}. ` +
-      'For each one who should keep access, run ' +
-      `\`koi-setup pki renew NAME && koi-setup pki bundle NAME --tls-only --to NAME.tar\` on ${holder.name}`,
+    `these administrators and readers are now locked out: ${named.join(', ')}. ` +
+      'For each one who should keep access, run this on the host in parentheses: ' +
+      '`koi-setup pki renew NAME && koi-setup pki bundle NAME --tls-only --to NAME.tar`',
   );
   return [
-    ...(people.length === 0 ? [] : [locked]),
+    ...(people.size === 0 ? [] : [locked]),
     remark(
       'on other workstations, add --via HOST to the next command, because they know the cluster by its old CA',
     ),

@@ -82,7 +82,7 @@ function takeStep(shell: MemoryShell, request: ReplacementRequest): ReplacementA
     shell.effect(`writing ${path}`, () => disk.store(path, text));
   switch (request.step) {
     case 'list-people':
-      return { people: ['alice'] };
+      return { people: [machine.name === 'b' ? 'bob' : 'alice'] };
     case 'begin': {
       if (replaced.length > 0 && !replaced.includes(newest)) return {};
       const next = AUTHORITIES[AUTHORITIES.indexOf(newest) + 1] ?? assert.fail('too many CAs');
@@ -207,7 +207,7 @@ test('replace-ca claims nothing until it has seen every elector refuse, also whe
   await replacing()(world, quietSession(lines));
   t.regex(
     lines.join('\n'),
-    /continues the unfinished.*Each elector \(a, b, c\) has just refused.*locked out: alice/s,
+    /continues the unfinished.*Each elector \(a, b, c\) has just refused.*locked out: alice \(on a\), bob \(on b\)/s,
   );
   t.is(witness.disk.read(TRUSTED), AUTHORITIES[1]);
 });
