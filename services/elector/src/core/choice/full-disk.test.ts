@@ -80,6 +80,13 @@ test('M20: the master stays in maintenance, and if stepping down would destroy d
   t.is(targetAfter(60, master(FULL, unlogged)), undefined);
 });
 
+test('M20: a loss still counts when a later report does not name it', (t) => {
+  const unlogged: Check = { name: 'tables', result: 'warning', text: '', prevents: 'step-down' };
+  const handover = new FullDiskHandover();
+  handover.review({ ...inputOf(master(FULL, unlogged), standby()), now: NOW - 60_000 }, WALL);
+  t.is(handover.review(inputOf(master(FULL), standby()), WALL), undefined);
+});
+
 test('M20: a host that has lost the role to a full disk does not get it back for an hour', (t) => {
   const after = (...decisions: Decision[]) =>
     targetAfter(60, master(FULL), standby(), { decisions });

@@ -46,10 +46,10 @@ function isOrdered({ manual, target, restart }: Charter): boolean {
   return manual || target !== undefined || isRestarting;
 }
 
-/** Returns the best host for which the leader would accept `promote` without force, or undefined if there is none. */
+/** Returns the best host for which the leader would accept `promote` without force, apart from any loss. */
 function successorOf(master: string, input: RuleInput, wall: WallTime): string | undefined {
   const { charter } = input;
-  if (isOrdered(charter) || lossOfStepDown(master, input) !== undefined) return undefined;
+  if (isOrdered(charter)) return undefined;
   // A full disk of the successor is an objection.
   const isFit = (host: string) =>
     objectionTo(host, input) === undefined && !hasLeftLately(host, charter, wall);
@@ -60,6 +60,8 @@ function successorOf(master: string, input: RuleInput, wall: WallTime): string |
 export class FullDiskHandover {
   #epoch = 0;
   #fullSince: Instant = NEVER;
+  /** Whether the master has named a loss since then. A server that does not answer for a moment names none. */
+  #wouldLose = false;
   /** The last attempt of each host to hand over. It outlasts an epoch, since a successor may decline the role. */
   readonly #attempts = new Map<string, { readonly at: Instant; readonly pause: Duration }>();
 
@@ -72,10 +74,15 @@ export class FullDiskHandover {
     const isCurrent = roster.heard(entry, now) && !charter.maintenance;
     const check =
       isCurrent && entry.report.state === 'master' ? fullDiskIn(entry.report) : undefined;
-    if (check === undefined || epoch !== this.#epoch) this.#fullSince = NEVER;
+    if (check === undefined || epoch !== this.#epoch) {
+      this.#fullSince = NEVER;
+      this.#wouldLose = false;
+    }
     this.#epoch = epoch;
     if (check === undefined || master === undefined) return undefined;
     this.#fullSince = Math.min(this.#fullSince, now);
+    this.#wouldLose ||= lossOfStepDown(master, input) !== undefined;
+    if (this.#wouldLose) return undefined;
     const { at = LONG_AGO, pause = 0 } = this.#attempts.get(master) ?? {};
     if (now < this.#fullSince + FULL_MIN || now < at + pause) return undefined;
     const target = successorOf(master, input, wall);
