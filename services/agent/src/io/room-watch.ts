@@ -17,7 +17,7 @@ export interface Storage {
 }
 
 /** Returns nothing for a directory that is missing or closed to the agent. Other checks report that. */
-async function usageOf(directory: string): Promise<DiskUsage | undefined> {
+export async function usageOf(directory: string): Promise<DiskUsage | undefined> {
   try {
     const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(directory);
     const [usedBytes, freeBytes] = [(blocks - bfree) * bsize, bavail * bsize];

@@ -1,7 +1,7 @@
 // Tests when a disk counts as full or nearly full, and what its check says.
 import test from 'ava';
 import type { Room } from '../facts/check.ts';
-import { type DiskUsage, leastRoom, roomChecks, roomOf } from './disk-room.ts';
+import { type DiskUsage, leastRoom, roomChecks, roomOf, shortageFor } from './disk-room.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 
@@ -18,6 +18,13 @@ test('a disk is nearly full below a tenth, and a large one below 50 GiB', (t) =>
 
 test('a disk is nearly full if the next dump would not fit', (t) => {
   t.is(roomOf(disk(100 * GIB, 30 * GIB), undefined, 40 * GIB).level, 'low');
+});
+
+test('a job waits for room only on a disk that is full, or nearly full and too small for it', (t) => {
+  t.regex(shortageFor(0, disk(100 * GIB, 0)) ?? '', /\/db is full/);
+  t.regex(shortageFor(6 * GIB, disk(100 * GIB, 5 * GIB)) ?? '', /\/db is nearly full/);
+  t.is(shortageFor(4 * GIB, disk(100 * GIB, 5 * GIB)), undefined);
+  t.is(shortageFor(40 * GIB, disk(100 * GIB, 30 * GIB)), undefined);
 });
 
 test('a disk is full if a table cannot grow, or no file can be created', (t) => {

@@ -52,6 +52,16 @@ export function roomOf(usage: DiskUsage, before?: Room, neededBytes = 0): Room {
   return { level: 'enough' };
 }
 
+/**
+ * Names a disk that may not take a job which writes up to `bytes`, with the remedy. Such a job also overwrites and
+ * removes files, so it is held back only on a disk that is nearly full.
+ */
+export function shortageFor(bytes: number, usage: DiskUsage): string | undefined {
+  const { level } = roomOf(usage);
+  const isShort = level === 'full' || (level === 'low' && usage.freeBytes < bytes);
+  return isShort ? describeShortage(roomOf(usage, undefined, bytes)) : undefined;
+}
+
 /** Keeps only the first four bits of an amount. Some file systems change their size, and each new text is logged. */
 function roundedUp(amount: number): number {
   const unit = 2 ** Math.max(0, Math.floor(Math.log2(amount)) - 3);

@@ -67,6 +67,11 @@ testTable<RepairFacts, RepairMove>(
       'keep-foreign-files',
       { kind: 'give-up', why: 'a mount point' },
     ],
+    [
+      { trial: { ...POSSIBLE, shortage: 'a full disk' } },
+      'wait-for-room',
+      { kind: 'give-up', why: 'a full disk' },
+    ],
     [{ trial: POSSIBLE }, 'rewind', { kind: 'rewind' }],
     [
       { trial: POSSIBLE, rewind: { succeeded: false, errors: 'no room' } },

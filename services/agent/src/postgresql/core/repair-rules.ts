@@ -12,6 +12,8 @@ export interface RewindTrial {
   readonly errors: string;
   /** Files that a possible rewind would remove, or could not move. */
   readonly obstacle?: Obstacle | undefined;
+  /** Names a disk on which a possible rewind may run out of room, with the remedy. */
+  readonly shortage?: string | undefined;
 }
 
 export interface RepairFacts {
@@ -83,6 +85,11 @@ export const REPAIR_RULES: readonly NamedRule<RepairFacts, RepairMove>[] = [
       const { allowsCopy, text } = trial.obstacle;
       return { kind: allowsCopy ? 'copy' : 'give-up', why: text };
     },
+  },
+  {
+    name: 'wait-for-room',
+    about: 'A rewind that fills the disk would leave mixed data, so koi waits for room.',
+    move: ({ trial }) => (trial?.shortage ? { kind: 'give-up', why: trial.shortage } : undefined),
   },
   {
     name: 'rewind',

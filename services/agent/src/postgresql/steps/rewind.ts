@@ -4,9 +4,11 @@ import { rm } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Master } from '../../core/facts/invocation.ts';
+import { shortageFor } from '../../core/rules/disk-room.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import type { ProgramEnd } from '../../io/programs.ts';
+import { usageOf } from '../../io/room-watch.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { rewindMessagesIn } from '../core/harmless-text.ts';
 import type { RepairFacts, RewindTrial } from '../core/repair-rules.ts';
@@ -79,22 +81,32 @@ function rewindArguments(
 
 /**
  * Runs `pg_rewind --dry-run` until it has made its plan. The rest would only fetch the primary's whole WAL, and discard
- * it.
+ * it. `bytes` is how much the plan copies.
  */
-async function runDry(instance: Instance, master: Master, task: JobTask): Promise<ProgramEnd> {
+async function runDry(
+  instance: Instance,
+  master: Master,
+  task: JobTask,
+): Promise<ProgramEnd & { readonly bytes?: number }> {
   const words = [...rewindArguments(instance, master, instance.data), '--dry-run'];
   const planned = new AbortController();
   const untilPlanned: JobTask = {
     ...task,
     signal: AbortSignal.any([task.signal, planned.signal]),
-    progress: (activity, bytes) => (bytes ? planned.abort() : task.progress(activity)),
+    progress: (activity, bytes) => (bytes ? planned.abort(bytes.total) : task.progress(activity)),
   };
   const call = { program: 'pg_rewind', words, activity: 'is preparing a rewind' };
   return await runWithProgress(instance, call, untilPlanned).catch((error) => {
     task.signal.throwIfAborted();
     if (!planned.signal.aborted) throw error;
-    return { succeeded: true, out: '', errors: '' };
+    return { succeeded: true, out: '', errors: '', bytes: Number(planned.signal.reason) };
   });
+}
+
+async function shortageForRewind(instance: Instance, bytes = 0): Promise<string | undefined> {
+  const usages = await Promise.all([instance.data, instance.inData('pg_wal')].map(usageOf));
+  const shortage = usages.map((usage) => usage && shortageFor(bytes, usage)).find(Boolean);
+  return shortage && `pg_rewind has to wait, because ${shortage}`;
 }
 
 /**
@@ -122,7 +134,10 @@ export async function tryRewind(
   const end = await runDry(instance, master, task);
   const errors = rewindMessagesIn(end.errors);
   if (end.errors.includes('no rewind required')) return { finding: 'needless', errors };
-  if (end.succeeded) return { finding: 'possible', errors, obstacle: findRewindObstacle(instance) };
+  if (end.succeeded) {
+    const shortage = await shortageForRewind(instance, end.bytes);
+    return { finding: 'possible', errors, obstacle: findRewindObstacle(instance), shortage };
+  }
   const isStillThere = (await askMaster(instance, 0, task)).log?.timeline === log.timeline;
   const isLost = !isStillThere || /could not connect|connection to server/.test(end.errors);
   return { finding: isLost ? 'master-lost' : 'impossible', errors };
