@@ -49,6 +49,9 @@ test('a standby may still be stopped and restarted', (t) => {
 
 test('only a forced switchover leaves a master that does not serve', (t) => {
   const sick = clusterWith(LOSS, OUTAGE);
-  t.like(judgeCommand({ kind: 'promote', runner: 'b' }, sick), REFUSAL);
+  t.like(judgeCommand({ kind: 'promote', runner: 'b' }, sick), {
+    kind: 'refused',
+    text: `${REFUSAL.text}. Since the master is not serving its clients, --force also accepts that loss`,
+  });
   t.like(judgeCommand({ kind: 'promote', runner: 'b', force: true }, sick), { kind: 'change' });
 });

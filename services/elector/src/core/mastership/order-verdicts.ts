@@ -174,10 +174,13 @@ function judgePromote(
     );
   }
   // An administrator must be able to get clients away from a master that does not serve them.
-  const isRescue =
-    forced && checksAgainst('serving', heardReport(charter.master, input)).length > 0;
+  const isFailing = checksAgainst('serving', heardReport(charter.master, input)).length > 0;
+  const isRescue = forced && isFailing;
   const destroyed = isRescue ? undefined : lossOfStepDown(charter.master, input);
-  if (destroyed !== undefined) return refusedForLoss(destroyed, input);
+  if (destroyed !== undefined) {
+    const rescue = '. Since the master is not serving its clients, --force also accepts that loss';
+    return refusedForLoss(`${destroyed}${isFailing ? rescue : ''}`, input);
+  }
   // Otherwise `force` overrides only the next two objections: at worst, the runner fails again or serves badly.
   const { promotionHold } = input.options;
   const ago = recentFailureAge(roster.get(runner)?.report, promotionHold);

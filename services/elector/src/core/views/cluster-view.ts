@@ -176,12 +176,12 @@ export function replicatedServices(
     const text =
       onMaster?.includes(service) === false
         ? `${service}: the master ${charter?.master} does not have this service; last in sync: ${members.join(', ')}`
-        : describeSet(set, charter?.master);
+        : describeSet(set, charter?.master, charter?.maintenance === true);
     return { service, number, inSync: members, since, text };
   });
 }
 
-function describeSet(set: InSyncSet, master: string | undefined): string {
+function describeSet(set: InSyncSet, master: string | undefined, isMaintained: boolean): string {
   const { service, members, commits } = set;
   const onlyOn = `${service}: the last ${describeLosable(set)} exist only on`;
   if (master === undefined) {
@@ -190,6 +190,9 @@ function describeSet(set: InSyncSet, master: string | undefined): string {
   }
   const others = members.filter((name) => name !== master);
   if (others.length === 0) return `${onlyOn} ${master}`;
+  // No status runs in maintenance, so a standby may have stopped since.
+  if (isMaintained)
+    return `${service}: in sync with ${master} when maintenance began: ${others.join(', ')}`;
   const are = others.length === 1 ? 'is' : 'are';
   const late = commits === 'off' ? '; writes do not wait for them' : '';
   return `${service}: ${others.join(' and ')} ${are} in sync with ${master}${late}`;

@@ -200,3 +200,12 @@ test('no host is called in sync with a master that no longer has the service', (
   for (const text of [textWith(), textWith(serviceReportOf('db', { removed: true }))])
     t.is(text, 'db: the master r does not have this service; last in sync: r, s');
 });
+
+test('in maintenance, when no status runs, no standby is said to be in sync now', (t) => {
+  const services = [serviceReportOf('db', { state: 'promoted' })];
+  const driver = ready(
+    { inSync: [emptySet('db', ['r', 's'])], maintenance: true },
+    { r: { ...HOLDING, services }, s: {} },
+  );
+  t.is(driver.core.cluster(AT).replicated[0]?.text, 'db: in sync with r when maintenance began: s');
+});
