@@ -48,8 +48,9 @@ test.after.always('remove', async () => await database?.close());
 here('P14: a dead voter that was removed stays out, until add-host admits it', async (t) => {
   t.timeout(600_000);
   await lose('c');
-  t.regex(await type('a', 'koi-setup remove-host c'), /The cluster refuses it until/);
+  t.regex(await type('a', 'koi-setup remove-host c'), /The cluster refuses it until.*with --vote/);
   await bootInVain(t, 'c', /c has been removed from the cluster/);
+  await cluster.guest('c').untilSucceeds('koi-admin get-cluster 2>&1 | grep "c has been removed"');
   t.like(await cluster.membership(), { electors: 'ab', runners: 'ab' });
   await type('a', 'koi-setup add-host c --vote');
   t.like(await cluster.membership(), { electors: 'abc', runners: 'abc' });

@@ -7,6 +7,7 @@ import {
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { type Cluster, type Elector, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
+import { isExcluded } from '@koi/lib/protocol/exclusion';
 import { newWarnings } from '@koi/lib/protocol/outage-warning';
 import { SYNC_CHECK } from '@koi/lib/protocol/service-health';
 import { wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
@@ -41,11 +42,21 @@ export const run: Run<{ check?: boolean; page?: boolean }> = async (session, [na
 async function getCluster(session: CommandRun, check: boolean): Promise<ExitCode> {
   const response = await askCluster(session);
   const { cluster, elector } = response;
+  requireMember(cluster, elector);
   const page = cluster === undefined ? [] : clusterPage(cluster, elector, isWide(session));
   print(session, GetClusterResponseSchema, response, page);
   if (cluster !== undefined && cluster.leader !== '')
     return check ? checkLineOf(cluster).exit : EXIT.DONE;
   throw unreachable('nobody leads', ...leaderlessHints(cluster?.electors ?? [], elector));
+}
+
+/** P14: throws if the `asked` elector has been removed. It hears no leader, and what it knows is out of date. */
+function requireMember(cluster: Cluster | undefined, asked: string): void {
+  if (cluster?.leader === '' && isExcluded(cluster.exclusions, asked))
+    throw unreachable(
+      `${asked} has been removed from the cluster`,
+      `ask another host, or run \`koi-setup add-host ${asked} --vote\` there to admit it again`,
+    );
 }
 
 /** Returns advice for a cluster without a leader, depending on which electors the `asked` one hears. */
@@ -70,6 +81,7 @@ function leaderlessHints(electors: readonly Elector[], asked: string): readonly 
 async function checkCluster(session: CommandRun): Promise<ExitCode> {
   try {
     const response = await askCluster(session);
+    requireMember(response.cluster, response.elector);
     const { text, exit } = checkLineOf(response.cluster);
     print(session, GetClusterResponseSchema, response, [text]);
     return exit;

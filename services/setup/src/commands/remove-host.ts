@@ -176,7 +176,7 @@ function planRemoval(
     ...(voteOnly ? [] : forgetCertificate(name, leaving, seen)),
     ...dropNotes(seen),
     ...(changesList ? electorCountAdvice(wanted) : []),
-    ...(voteOnly ? [] : [remark(removalSummary(name, leaving, obstacle))]),
+    ...(voteOnly ? [] : [remark(removalSummary(name, leaving, obstacle, changesList))]),
   ];
 }
 
@@ -314,14 +314,18 @@ function removalSummary(
   name: string,
   leaving: Member | undefined,
   obstacle: string | undefined,
+  hasVoted: boolean,
 ): string {
   const state =
     leaving === undefined
       ? 'it did not respond, so it still has its keys'
       : 'its services and their data are still on its disk';
+  const vote = hasVoted
+    ? ', with --vote to give it its vote back, or --vote-only for a witness'
+    : '';
   const access =
     obstacle === undefined
-      ? `The cluster refuses it until you run \`koi-setup add-host ${name}\``
+      ? `The cluster refuses it until you run \`koi-setup add-host ${name}\`${vote}`
       : `Keep it switched off, because ${obstacle}`;
   return `${name} has been removed: ${state}. ${access}. If you no longer trust it, also run \`koi-setup replace-ca\``;
 }

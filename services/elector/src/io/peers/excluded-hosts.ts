@@ -85,7 +85,7 @@ export class ExcludedHosts {
   }
 
   #removal(name: string): KoiError {
-    const remedy = `to admit it again, run \`koi-setup add-host ${name}\``;
+    const remedy = `to admit it again, run \`koi-setup add-host ${name}\`, with --vote if it should vote`;
     return this.#refusal(`${name} has been removed from the cluster: ${remedy}`);
   }
 
