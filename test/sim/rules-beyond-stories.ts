@@ -68,6 +68,12 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
   },
   {
     database: 'PostgreSQL',
+    why: 'A simulated rewind needs no room on the disk.',
+    rules: ['wait-for-room'],
+    test: 'postgresql/core/removal-rules.test.ts',
+  },
+  {
+    database: 'PostgreSQL',
     why: 'A simulated server has no processes that could die alone.',
     rules: ['restart-a-dead-recovery'],
     test: 'postgresql/core/sessionless-rules.test.ts',

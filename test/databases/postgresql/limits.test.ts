@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
 import { signalQuietly } from '../../../services/agent/src/io/server-processes.ts';
 import { backgroundProcessOf } from '../../../services/agent/src/postgresql/server/server-processes.ts';
 import { HOSTS, type Host } from '../../programs/agents/replicated-trial.ts';
@@ -41,10 +42,9 @@ async function killRecovery(trial: PostgresTrial, host: Host, crash?: () => void
   process.kill(server, 'SIGCONT');
 }
 
-test('a full disk ends the primary; once there is room it follows the next one', async (t) => {
-  const trial = await PostgresTrial.openFor(t);
+/** Gives a its own disk, in a mount namespace that ends with the test. Returns a function that runs a command there. */
+async function giveSmallDisk(t: ExecutionContext, trial: PostgresTrial) {
   const place = join(trial.files.folder, 'a');
-  // A disk of its own, in a mount namespace that ends with this process.
   const options = `size=160m,uid=${trial.files.user},gid=${trial.files.user}`;
   const script = `mount -t tmpfs -o ${options} tmpfs '${place}/disk' && echo ready && exec cat`;
   spawnSync('install', ['-d', '-o', 'postgres', `${place}/disk`]);
@@ -54,8 +54,38 @@ test('a full disk ends the primary; once there is room it follows the next one',
   await once(holder.stdout, 'data');
   const enter = [`nsenter`, `--mount=/proc/${holder.pid}/ns/mnt`, '--'];
   trial.enter('a', enter, { data: `${place}/disk/data` });
-  const onDisk = (command: string) =>
+  return (command: string) =>
     spawnSync('nsenter', [...enter.slice(1), 'sh', '-c', `cd '${place}/disk' && ${command}`]);
+}
+
+test('a rewind waits for room on a full disk, and no copy is needed', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  const onDisk = await giveSmallDisk(t, trial);
+  await trial.settle();
+  trial.write('a', '1');
+  await trial.untilInStep('a', 'b', 'c');
+  trial.network.unplug('a');
+  trial.sql('a', "set synchronous_commit = local; insert into deed values ('unconfirmed')");
+  trial.kill('a');
+  trial.mustPromote('b');
+  // Not earlier: packets of the dead server are still on their way.
+  trial.network.plug('a');
+  await trial.untilFollows('c');
+  trial.write('b', '2');
+  // The server still has room for its crash recovery.
+  onDisk('head -c 1M /dev/zero >spare; cat /dev/zero >full; rm spare');
+  trial.forgetOutput('a');
+  await trial.untilSaid('a', /pg_rewind has to wait, because the disk that holds \S+ is full/);
+  onDisk('rm full');
+  await trial.untilFollows('a');
+  await trial.untilInStep('a', 'b', 'c');
+  t.is(await trial.replayedRows('a'), '1 2');
+  t.notRegex(trial.said('a'), /copies all data|decided: copy/);
+});
+
+test('a full disk ends the primary; once there is room it follows the next one', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  const onDisk = await giveSmallDisk(t, trial);
   await trial.settle();
   trial.write('a', '1');
   await killRecovery(trial, 'a', () => {
