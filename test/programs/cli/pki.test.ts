@@ -23,6 +23,8 @@ test.serial('init: the files and their modes do not depend on the umask', async 
     'pki/nodes 700',
     ...['a', 'b', 'c'].flatMap((name) => [
       `pki/nodes/${name} 700`,
+      // Only a has received a key so far, and with it a second certificate.
+      ...(name === 'a' ? ['pki/nodes/a/earlier.pem 644'] : []),
       `pki/nodes/${name}/host.pem 644`,
     ]),
     'tls 750',
