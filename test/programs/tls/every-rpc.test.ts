@@ -1,5 +1,7 @@
 // Tests the table of rights: every role calls every RPC of every service over real connections, and gets an answer or a
 // refusal as in the table. A new service without a row in the table fails here.
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DescService } from '@bufbuild/protobuf';
 import { Health } from '@koi/gen/grpc/health/v1/health_pb';
@@ -18,6 +20,7 @@ import type { CallContext, Caller } from '@koi/lib/server/caller';
 import { ServerReflectionAlpha } from '@koi/lib/server/reflection';
 import { RIGHTS } from '@koi/lib/server/rights';
 import { createServer, listen, type Server } from '@koi/lib/server/server';
+import { keyFingerprint } from '@koi/lib/tls/key-fingerprint';
 import { TlsReload } from '@koi/lib/tls/tls-reload';
 import test, { type ExecutionContext } from 'ava';
 import { Status } from 'nice-grpc';
@@ -69,6 +72,8 @@ interface Stage {
   readonly as: Readonly<Record<IdentityRole, Callee>>;
   /** A listener without TLS. */
   readonly open: Callee;
+  /** The fingerprint of the runner's key. */
+  readonly key: string;
 }
 
 async function stage(t: ExecutionContext): Promise<Stage> {
@@ -93,6 +98,7 @@ async function stage(t: ExecutionContext): Promise<Stage> {
   });
   return {
     calls,
+    key: keyFingerprint(new X509Certificate(readFileSync(pki.tlsOf('some-runner').certificate))),
     as: {
       elector: dial('elector'),
       runner: dial('runner'),
@@ -190,18 +196,18 @@ const FORGERIES: readonly Readonly<Record<string, string | string[]>>[] = [
 ];
 
 test('a caller cannot forge its identity with headers', async (t) => {
-  const { as, open, calls } = await stage(t);
+  const { as, open, calls, key } = await stage(t);
   for (const headers of FORGERIES) {
     const text = JSON.stringify(headers);
     calls.length = 0;
     t.is((await callRaw(as.runner, '/grpc.health.v1.Health/Check', headers)).status, 0, text);
     t.is((await callRaw(as.root, '/grpc.health.v1.Health/Check', headers)).status, 0, text);
     t.is((await callRaw(open, '/grpc.health.v1.Health/Check', headers)).status, 0, text);
-    const name = 'some-runner';
+    const identities = [{ role: 'runner', name: 'some-runner' }];
     t.deepEqual(
       calls,
       [
-        { trust: 'certificates', identities: [{ role: 'runner', name }], address: '127.0.0.1' },
+        { trust: 'certificates', identities, key, address: '127.0.0.1' },
         { trust: 'socket', identities: [], address: 'socket' },
         { trust: 'open', identities: [], address: '127.0.0.1' },
       ],
